@@ -11,6 +11,9 @@ import { type LogConfig, logConfig } from '../log-config.ts'
 import { type CutFile, SetAsideWriter, type Written } from './set-aside-writer.ts'
 import type { Volumes } from './space/volumes.ts'
 
+const PRECAUTION = 'quarantined records as a precaution'
+const KEPT_AFTER_MOVE = 'a replica has moved to another broker; its old copy stays in quarantine for a while'
+
 /**
  * Apache Kafka and earlier releases refuse to start on a directory with an unknown name. They tolerate a stray
  * partition, and do not look into its subdirectories.
@@ -149,7 +152,7 @@ export class SetAside {
         this.#logger[IS_LOSS[reason] ? 'error' : 'warn']('cannot quarantine records: the disk is full', fields)
       else if (IS_LOSS[reason])
         this.#logger.error('quarantined records that may have been committed', fields, 'loss-quarantined')
-      else this.#logger.info('quarantined records as a precaution', fields, 'precaution-quarantined')
+      else this.#logger.info(reason === 'reassigned' ? KEPT_AFTER_MOVE : PRECAUTION, fields, 'precaution-quarantined')
     }
     const list = ({ dir, exists, bytes }: Written): void => {
       if (!exists) return

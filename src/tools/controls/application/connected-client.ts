@@ -1,3 +1,4 @@
+import { clientText } from '../../../clients/identity.ts'
 import type { GroupSources } from './group-progress.ts'
 
 /** Names a group of the application that has a connected member, or else any of its connected clients. */
@@ -8,5 +9,5 @@ export function connectedClient({ view, known }: GroupSources): string | undefin
   const link = view.brokers
     .flatMap(({ server, witness }) => Array.from(server.connections, (connection) => witness.linkOf(connection)))
     .find((one) => one?.role === 'application' && !one.connection.isEndedByClient)
-  return link && `client ${link.clientId}`
+  return link && clientText(link.clientId)
 }

@@ -2,6 +2,7 @@ import type { Facts, Link } from '../../../api/witness/facts.ts'
 import { BoundedMap } from '../../../base/bounded.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { Clock } from '../../../base/time.ts'
+import { clientText } from '../../../clients/identity.ts'
 import type { AdvisedClient } from '../../../clients/settings.ts'
 import { type Doubt, IF_SERVICE } from './departed-groups.ts'
 import type { KnownGroups } from './known-groups.ts'
@@ -139,7 +140,7 @@ export class IdleWarnings implements Facts {
     const { remedyForEarlyCommit } = await import('../../../clients/settings.ts')
     const remedies = new Set(suspects.flatMap(({ client }) => remedyForEarlyCommit(client) ?? []))
     this.#logger.warn(
-      `waitForIdle may have resolved early: client ${clientId} wrote to ${topic} ${afterMs} ms later, with no new input. ` +
+      `waitForIdle may have resolved early: ${clientText(clientId)} wrote to ${topic} ${afterMs} ms later, with no new input. ` +
         `If that is the work of group ${names}, it commits too soon: ` +
         [...remedies, 'let the handler wait for its writes, or raise quietMs'].join('; '),
     )

@@ -1,5 +1,6 @@
 import type { Commit, Facts, Link, Member, Place } from '../../../api/witness/facts.ts'
 import { BoundedMap, shortened } from '../../../base/bounded.ts'
+import { clientText } from '../../../clients/identity.ts'
 import type { AdvisedClient } from '../../../clients/settings.ts'
 import type { GroupInfo } from '../../client/group-types.ts'
 import type { ClusterView } from '../../local-cluster/cluster-view.ts'
@@ -242,7 +243,7 @@ export class KnownGroups implements Facts {
   /** Names the last topic that a client has asked for in vain. librdkafka joins no group until its topic exists. */
   describeMissingTopic(): string | undefined {
     const last = [...this.#missing].findLast(([topic]) => this.#view.findTopic(topic) === undefined)
-    return last && `client ${last[1]} has asked for ${last[0]}, but ${this.#view.describeMissing(last[0])}`
+    return last && `${clientText(last[1])} has asked for ${last[0]}, but ${this.#view.describeMissing(last[0])}`
   }
 
   connected({ role }: Link): void {

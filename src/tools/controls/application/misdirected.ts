@@ -1,7 +1,9 @@
 // Finds the topic names that the test and its application do not agree on.
+
 import type { ComingWrites } from '../../../api/activity/coming-writes.ts'
 import { lookAlike } from '../../../base/nearest-name.ts'
 import { listed } from '../../../base/words.ts'
+import { clientText } from '../../../clients/identity.ts'
 import type { KnownGroups } from './known-groups.ts'
 
 /** Says where clients have written instead, for a topic that none has written to in this test. */
@@ -11,7 +13,7 @@ export function writtenElsewhere(coming: ComingWrites, topic: string): string | 
   const near = lookAlike([...written.keys()], topic)
   return near === undefined
     ? `clients have written only to ${listed(written.keys())}`
-    : `client ${written.get(near)} has written to ${near}, not to ${topic}`
+    : `${clientText(written.get(near)!)} has written to ${near}, not to ${topic}`
 }
 
 /** Names a group that reads a look-alike of a topic that none reads. */

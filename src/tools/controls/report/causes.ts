@@ -2,6 +2,7 @@
 
 import { lookAlike } from '../../../base/nearest-name.ts'
 import { listed } from '../../../base/words.ts'
+import { clientText } from '../../../clients/identity.ts'
 import { findGroup, groupsWithMembers } from '../../local-cluster/groups.ts'
 import type { Cause } from '../../local-cluster/waits.ts'
 import { behindText, GroupProgress } from '../application/group-progress.ts'
@@ -70,7 +71,7 @@ function misdirectedWrites({ coming, listedTopics }: ReportSources, contents: re
     const meant = listedTopics.includes(topic) ? undefined : lookAlike(empty, topic)
     return meant === undefined
       ? []
-      : `client ${clientId} has written to ${topic}, and ${meant} is empty: is the name misspelt?`
+      : `${clientText(clientId)} has written to ${topic}, and ${meant} is empty: is the name misspelt?`
   })
 }
 

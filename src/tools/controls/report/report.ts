@@ -1,7 +1,7 @@
 // Tells the author of a failed test what the broker has seen of it. It is loaded at the first use.
 
 import { stripVTControlCharacters } from 'node:util'
-import { OWN_CLIENT_ID } from '../../../clients/identity.ts'
+import { clientText, OWN_CLIENT_ID } from '../../../clients/identity.ts'
 import type { EventKind } from '../../../journal/events.ts'
 import { textOf } from '../../../journal/text.ts'
 import type { PublicFinding } from '../../findings/finding.ts'
@@ -25,7 +25,7 @@ const isTelling = (event: SeenEvent): boolean =>
   !QUIET_KINDS.includes(event.kind) && !(event.kind === 'topic-created' && event.clientId === undefined)
 
 const writerOf = ({ clientId }: { readonly clientId: string }): string =>
-  clientId === OWN_CLIENT_ID ? 'the test' : `client ${clientId}`
+  clientId === OWN_CLIENT_ID ? 'the test' : clientText(clientId)
 
 export interface ReportSources extends GroupSources, MessageSources {
   /** What has begun the test, such as `clear()`. */

@@ -1,5 +1,6 @@
 import type { Attempts, ComingWrites } from '../../../api/activity/coming-writes.ts'
 import type { Clock } from '../../../base/time.ts'
+import { clientText } from '../../../clients/identity.ts'
 import type { Partition } from '../../../replica/partition.ts'
 import { type ClusterView, transactionsOf, withRefusal } from '../../local-cluster/cluster-view.ts'
 import { findGroup, groupsWithMembers } from '../../local-cluster/groups.ts'
@@ -195,21 +196,21 @@ class IdleWait {
       .awaitedRetries(RETRY_FACTOR * startMs, this.#watchedSinceMs)
       .find(({ topic, clientId }) => topics.has(topic) || (this.#counts(topic) && isOfService(clientId)))
     if (refused !== undefined)
-      return `client ${refused.clientId} may retry its write to ${refused.topic}, which failed with ${refused.error}`
+      return `${clientText(refused.clientId)} may retry its write to ${refused.topic}, which failed with ${refused.error}`
     if (this.#named !== undefined) return undefined
     const starting = coming.startingClient(startMs)
-    if (starting !== undefined) return `client ${starting} has just connected, and may be about to write`
+    if (starting !== undefined) return `${clientText(starting)} has just connected, and may be about to write`
     const waiting = view.brokers
       .flatMap(({ server }) => [...server.connections])
       .find((one) => coming.unansweredTopics(one).some(this.#counts))
-    return waiting && `a Produce request of client ${waiting.clientId} is not answered`
+    return waiting && `a Produce request of ${clientText(waiting.clientId ?? '')} is not answered`
   }
 
   #writeSince(before: Quiet, ends: Quiet['ends']): string | undefined {
     const grown = [...ends.keys()].find((name) => ends.get(name) !== before.ends.get(name))
     if (grown !== undefined) return `went to ${grown}`
     const [attempt] = this.#named ? [] : this.#attemptsSince(before.attempts)
-    return attempt && `attempt was that of client ${attempt.clientId}`
+    return attempt && `attempt was that of ${clientText(attempt.clientId)}`
   }
 
   #steadyWrites(): string {
@@ -220,7 +221,7 @@ class IdleWait {
         count >= STEADY_WRITES && clock.monotonicMs() - acceptedMs < STEADY_WITHIN_MS && isRead(topic),
     )
     return steady
-      ? `; client ${steady.clientId} keeps writing to ${steady.topic}: if it never stops, list that topic in ignoreTopics`
+      ? `; ${clientText(steady.clientId)} keeps writing to ${steady.topic}: if it never stops, list that topic in ignoreTopics`
       : ''
   }
 

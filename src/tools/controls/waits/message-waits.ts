@@ -1,5 +1,6 @@
 import type { ComingWrites } from '../../../api/activity/coming-writes.ts'
 import type { RequestLog } from '../../../api/activity/request-log.ts'
+import { clientText } from '../../../clients/identity.ts'
 import type { Partition } from '../../../replica/partition.ts'
 import { canDecode, decodedParts } from '../../local-cluster/cluster-records.ts'
 import { type ClusterView, withRefusal } from '../../local-cluster/cluster-view.ts'
@@ -170,7 +171,9 @@ export function passes(test: MessageTest, message: StoredMessage): boolean {
 
 function refusedProduce(requests: RequestLog): string | undefined {
   const last = requests.list({ api: 'Produce' }).at(-1)
-  return last?.error ? `the last Produce request, of client ${last.clientId}, failed with ${last.error}` : undefined
+  return last?.error
+    ? `the last Produce request, of ${clientText(last.clientId)}, failed with ${last.error}`
+    : undefined
 }
 
 const noProduce = (requests: RequestLog): string | undefined =>
