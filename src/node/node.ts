@@ -104,6 +104,7 @@ export class Node {
   #dirFailure: Error | undefined
   #stopping = false
   #isBrokerStopped = false
+  #appendsAtStop: { readonly isDraining: boolean } | undefined
   #serves = false
   #admin: OpenAdmin | undefined
   #registry: NodeRegistry | undefined
@@ -165,11 +166,11 @@ export class Node {
   }
 
   /**
-   * The number of logs that `stop` has flushed so far, or undefined if flushing has not begun. This number shows
-   * whether a shutdown is making progress.
+   * The number of logs that `stop` has flushed so far, or undefined if it has neither begun to flush nor had appends
+   * to wait for. This number shows whether a shutdown is making progress.
    */
   get flushedLogs(): number | undefined {
-    return this.#logs?.flushed
+    return this.#logs?.flushed ?? (this.#appendsAtStop?.isDraining ? 0 : undefined)
   }
 
   /**
@@ -426,6 +427,7 @@ export class Node {
     if (!handOver) this.#components?.events.close()
     if (this.#isBrokerStopped || !this.#components?.broker) return
     this.#isBrokerStopped = true
+    this.#appendsAtStop = this.#components.broker.replicas.largeAppends
     void this.#closeRegistry()
     await this.#components.broker.stop({ handOver })
   }

@@ -21,7 +21,7 @@ export const replicaConfig = configTable({
   'odradek.codec.threads': int({
     default: null,
     min: 0,
-    doc: 'The most threads that check and recompress large produced batches. With 0 the event loop does that. Unset: one for each core, up to 4, but none with one core, below 512 MiB, inside a test, or with `--brokers` or `--processes`.',
+    doc: 'The most threads that check and recompress large produced batches. With 0 the event loop does that. Unset: one for each core, up to 4, but none with one core, below 512 MiB, under `ulimit -v`, in a broker that a test library starts, or with `--brokers` or `--processes`.',
   }),
   'fetch.max.bytes': int({
     default: 57671680,

@@ -521,7 +521,7 @@ export class ReplicaManager {
     this.#comparisons?.close()
     this.#peers?.close()
     this.moves.close()
-    this.codecThreads.close()
+    this.largeAppends.close()
     this.isr?.close()
     this.writer.flush()
     this.produces.close()

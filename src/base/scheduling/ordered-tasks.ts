@@ -14,6 +14,11 @@ export class OrderedTasks<Key> {
     return this.#last.has(key)
   }
 
+  /** Resolves when the tasks that are queued now have ended. */
+  ended(): Promise<unknown> {
+    return Promise.all(this.#last.values())
+  }
+
   /** Runs a task once all earlier tasks with the same key have succeeded or failed. Returns the task's result. */
   run<Result>(key: Key, task: () => Promise<Result>): Promise<Result> {
     const own = (this.#last.get(key) ?? Promise.resolve()).then(task)

@@ -405,6 +405,15 @@ export class BrokerPart {
   async stop({ handOver }: { readonly handOver: boolean }): Promise<void> {
     const { server, lifecycle, replicas } = this
     const { live, quorum } = this.#resources
+    const { largeAppends } = replicas
+    const disconnect = async (): Promise<void> => {
+      await largeAppends.beforeDisconnect()
+      await server.close()
+      if (!largeAppends.isEmpty) await largeAppends.drain()
+      this.#close()
+    }
+    // While the connections are open and this broker leads, these appends can still succeed and be answered.
+    if (!largeAppends.isEmpty) await largeAppends.drain()
     const isLastLive = !handOver || this.#isLastLive()
     const atOnce = !handOver || (isLastLive && isController(live.values) && quorum.voters.length === 1)
     if (isLastLive && this.tiering !== undefined) await this.tiering.release()
@@ -414,8 +423,7 @@ export class BrokerPart {
       replicas.fetchers?.close()
       // The whole cluster is stopping, so no broker can take over the partitions. Disconnect the clients before this
       // broker gives up leadership, so that they never see partitions without a leader.
-      await server.close()
-      this.#close()
+      await disconnect()
       // No later start reads temporary data, so it need not record that the broker was fenced.
       if (this.#resources.setup.temporary) return lifecycle.stop()
     } else {
@@ -424,9 +432,7 @@ export class BrokerPart {
     await lifecycle.controlledShutdown(isLastLive ? CONTROLLED_SHUTDOWN_MS.alone : CONTROLLED_SHUTDOWN_MS.inCluster, {
       atOnce,
     })
-    if (atOnce) return
-    await server.close()
-    this.#close()
+    if (!atOnce) await disconnect()
   }
 
   #close(): void {

@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os'
 import { MIB } from '../../base/byte-size.ts'
-import { cgroupQuotaCores } from '../../base/system/cgroup.ts'
+import { cgroupQuotaCores, readOrNothing } from '../../base/system/cgroup.ts'
 
 const LEAST_MEMORY_BYTES = 512 * MIB
 const MOST_THREADS = 4
@@ -8,7 +8,14 @@ const MOST_THREADS = 4
 /** Node 20 does not know the quota of a container. */
 const usableCores = (): number => Math.min(availableParallelism(), cgroupQuotaCores())
 
+/** V8 aborts the process if it cannot reserve the addresses for a thread, as under `ulimit -v`. */
+const limitsAddresses = (): boolean => /^Max address space\s+\d/m.test(readOrNothing('/proc/self/limits'))
+
 /** Returns the default of odradek.codec.threads for a node that has the machine to itself. */
-export function defaultCodecThreads(memoryBytes: number, cores: number = usableCores()): number {
-  return cores < 2 || memoryBytes < LEAST_MEMORY_BYTES ? 0 : Math.min(Math.floor(cores), MOST_THREADS)
+export function defaultCodecThreads(
+  memoryBytes: number,
+  cores: number = usableCores(),
+  isLimited: boolean = limitsAddresses(),
+): number {
+  return cores < 2 || memoryBytes < LEAST_MEMORY_BYTES || isLimited ? 0 : Math.min(Math.floor(cores), MOST_THREADS)
 }

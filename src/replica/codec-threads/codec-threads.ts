@@ -15,11 +15,16 @@ const WORK = {
   /** A further thread starts when this much has found no free thread within LOAD_MS. */
   starting: 8 * 1024 * 1024,
 }
+/** A batch waits for no thread behind one that costs this many times as much. The event loop is quicker then. */
+const MUCH_COSTLIER = 8
+/** The batches of a request take turns, each with a round trip, so a further one must be this many times the least. */
+const FURTHER_FACTOR = 8
 const LOAD_MS = 1000
 /** A thread ends after one to two such periods without a batch. */
 export const IDLE_MS = 10_000
-/** After a thread has failed, none starts for this long. */
+/** After a thread has failed, none starts for this long. Each further failure doubles it. */
 export const RETRY_MS = 10_000
+const MAX_RETRY_MS = 3_600_000
 
 export interface CodecThreadsOptions {
   readonly system: Pick<System, 'clock' | 'timers' | 'openThread' | 'limits'>
@@ -34,10 +39,13 @@ interface Member {
   readonly thread: CodecThread
   state: 'starting' | 'free' | 'busy'
   wasUsed: boolean
+  /** That of the batch that it has, or 0. */
+  work: number
 }
 
 interface Waiting {
   readonly records: SentRecords
+  readonly work: number
   resolve(outcome: ThreadOutcome | undefined): void
 }
 
@@ -65,6 +73,7 @@ export class CodecThreads {
   #count: number | undefined
   #load = { sinceMs: Number.NEGATIVE_INFINITY, work: 0 }
   #noStartBeforeMs = Number.NEGATIVE_INFINITY
+  #retryMs = RETRY_MS
   #idleTimer: Timer | undefined
   readonly #warned = new Set<string>()
 
@@ -74,21 +83,26 @@ export class CodecThreads {
     options.memory.meter('codecThreads', () => this.#members.length * CODEC_THREAD_BYTES)
   }
 
-  /** Returns whether these records should go to `check`. No batch waits for a thread to start. */
-  wants(records: SentRecords): boolean {
+  /**
+   * Returns whether these records should go to `check`. No batch waits for a thread to start.
+   * @param isFurther whether another batch of their request has gone to a thread
+   */
+  wants(records: SentRecords, isFurther: boolean): boolean {
     const work = workOf(records)
-    if (work < this.#work.least) return false
+    if (work < this.#work.least * (isFurther ? FURTHER_FACTOR : 1)) return false
     this.#count ??= this.#options.system.openThread === undefined ? 0 : this.#options.count()
     if (this.#count === 0) return false
     const usable = this.#usable()
-    if (usable.length < this.#count && !usable.some(({ state }) => state === 'free')) this.#noteLoad(work)
-    return usable.some(({ state }) => state !== 'starting')
+    if (usable.some(({ state }) => state === 'free')) return true
+    if (usable.length < this.#count) this.#noteLoad(work)
+    const isCostlier = (other: { readonly work: number }): boolean => other.work > MUCH_COSTLIER * work
+    return usable.some(({ state }) => state === 'busy') && !usable.some(isCostlier) && !this.#waiting.some(isCostlier)
   }
 
   /** Resolves with undefined if no thread has answered, so that the event loop must do the work. */
   check(records: SentRecords): Promise<ThreadOutcome | undefined> {
     return new Promise((resolve) => {
-      this.#waiting.push({ records, resolve })
+      this.#waiting.push({ records, work: workOf(records), resolve })
       this.#dispatch()
     })
   }
@@ -128,6 +142,7 @@ export class CodecThreads {
       thread: new CodecThread(this.#options.system.openThread!),
       state: 'starting',
       wasUsed: true,
+      work: 0,
     }
     this.#members.push(member)
     this.#idleTimer ??= this.#options.system.timers.after(IDLE_MS, this.#endIdle)
@@ -147,8 +162,9 @@ export class CodecThreads {
       for (const { resolve } of this.#waiting.splice(0)) resolve(undefined)
   }
 
-  #run(member: Member, { records, resolve }: Waiting): void {
+  #run(member: Member, { records, work, resolve }: Waiting): void {
     member.state = 'busy'
+    member.work = work
     member.wasUsed = true
     member.thread.check(records, this.#options.slabs).then(
       (outcome) => {
@@ -165,12 +181,14 @@ export class CodecThreads {
 
   #free(member: Member): void {
     member.state = 'free'
+    member.work = 0
     this.#dispatch()
   }
 
   #failed(member: Member, error: Error): void {
     if (!this.#members.includes(member)) return
-    this.#noStartBeforeMs = this.#options.system.clock.monotonicMs() + RETRY_MS
+    this.#noStartBeforeMs = this.#options.system.clock.monotonicMs() + this.#retryMs
+    this.#retryMs = Math.min(2 * this.#retryMs, MAX_RETRY_MS)
     this.#warnOnce('a codec thread has failed, so the event loop does its work; no record is affected', {
       reason: error.message,
     })

@@ -121,6 +121,11 @@ export class ProduceOperation implements WriteWaiter {
       this.#appendLater(busy, entry, position)
       return
     }
+    // This batch must not overtake one that the stop has refused.
+    if (this.#request.origin === 'client' && largeAppends.refuses(this.#request.acks)) {
+      this.#setResult(resultOf(entry, ErrorCode.NOT_LEADER_OR_FOLLOWER), entry, position)
+      return
+    }
     const result = this.#tryAppend(entry, this.#checkNow)
     if (result instanceof UnfinishedCheck)
       this.#appendLater(this.#manager.find(entry) as Partition, entry, position, result)
@@ -150,7 +155,7 @@ export class ProduceOperation implements WriteWaiter {
   #appendLater(partition: Partition, entry: ProduceEntry, position: number, first?: UnfinishedCheck): void {
     this.#unwritten += 1
     this.#manager.largeAppends.add(partition, async () => {
-      const result = first ?? this.#refuseIfReplaced(partition, entry) ?? this.#tryAppend(entry, this.#checkNow)
+      const result = first ?? this.#refuseIfTooLate(partition, entry) ?? this.#tryAppend(entry, this.#checkNow)
       const final = result instanceof UnfinishedCheck ? await this.#finishCheck(partition, entry, result) : result
       this.#setResult(final, entry, position)
       this.written()
@@ -165,7 +170,7 @@ export class ProduceOperation implements WriteWaiter {
       return this.#fail(entry, errorCodeOf(error), partition, error)
     }
     // The client has paid for a new producer id at the first attempt.
-    const result = this.#refuseIfReplaced(partition, entry) ?? this.#tryAppend(entry, () => checked, null)
+    const result = this.#refuseIfTooLate(partition, entry) ?? this.#tryAppend(entry, () => checked, null)
     if (checked.rewritten !== undefined) release(checked.rewritten)
     return result as ProduceResult
   }
@@ -174,7 +179,8 @@ export class ProduceOperation implements WriteWaiter {
    * A topic that is created again has other configs, and a queue of its own, in which later batches may have overtaken
    * this one.
    */
-  #refuseIfReplaced(partition: Partition, entry: ProduceEntry): ProduceResult | undefined {
+  #refuseIfTooLate(partition: Partition, entry: ProduceEntry): ProduceResult | undefined {
+    if (this.#manager.largeAppends.refuses(this.#request.acks)) return resultOf(entry, ErrorCode.NOT_LEADER_OR_FOLLOWER)
     const current = this.#manager.find(entry)
     if (current === partition || typeof current === 'number') return undefined
     const isOtherTopic = entry.topicId !== ZERO_UUID && entry.topicId !== current.topicId

@@ -13,7 +13,7 @@ import type { CodecThreads } from '../codec-threads/codec-threads.ts'
 import type { Partition } from '../partition.ts'
 
 type Check = Steps<CheckedRecords>
-type Threads = Pick<CodecThreads, 'wants' | 'check'>
+type Threads = Pick<CodecThreads, 'wants' | 'check' | 'close'>
 
 /**
  * A batch that is too large to validate in one go is validated in slices, one slice per turn of the event loop. These
@@ -22,6 +22,9 @@ type Threads = Pick<CodecThreads, 'wants' | 'check'>
 const SLICE: { turnBytes: number; turnMs: number } = { turnBytes: 4 * 1024 * 1024, turnMs: SHARED_MS.largeBatch }
 /** The limits on all validation in one turn. */
 const TURN: typeof SLICE = { turnBytes: BROKER_LIMITS.turnBytes, turnMs: SHARED_MS.validation }
+
+/** How long a stop waits for the appends that are queued. */
+const DRAIN_MS = 5000
 
 /** The cost of validating the batches of one Produce request, in bytes and in time. */
 export class RequestWork {
@@ -32,6 +35,7 @@ export class RequestWork {
    * time spent on validation in each of those turns.
    */
   onLaterWork: ((durationMs: number) => void) | undefined
+  usesThread = false
 }
 
 /** Thrown when the validation of a batch has to continue in a later turn of the event loop. */
@@ -56,8 +60,15 @@ export class UnfinishedCheck {
  * turns. Batches that cost much go to codec threads, if there are any (ADR 12).
  */
 export class LargeAppends {
+  /** Set by a stop, whose time limit it extends. */
+  isDraining = false
+  /**
+   * - `disconnecting`: a later response may not reach its client.
+   * - `closed`: the logs may have written their last snapshots.
+   */
+  #state: 'open' | 'disconnecting' | 'closed' = 'open'
   readonly #clock: Clock
-  readonly #timers: Pick<Timers, 'soon'>
+  readonly #timers: Timers
   readonly #logger: Logger
   readonly #threads: Threads
   readonly #appends = new OrderedTasks<Partition>()
@@ -69,7 +80,7 @@ export class LargeAppends {
   #turn: { bytes: number; ms: number } | undefined
   #reportedPackages = 0
 
-  constructor(options: { clock: Clock; timers: Pick<Timers, 'soon'>; logger: Logger; threads: Threads }) {
+  constructor(options: { clock: Clock; timers: Timers; logger: Logger; threads: Threads }) {
     this.#clock = options.clock
     this.#timers = options.timers
     this.#logger = options.logger
@@ -89,6 +100,39 @@ export class LargeAppends {
     void this.#appends.run(partition, append)
   }
 
+  /** Ends the threads, and waits for the appends that are queued. A producer with acks=0 takes them for stored. */
+  drain(): Promise<void> {
+    this.isDraining = true
+    this.#threads.close()
+    return new Promise((resolve) => {
+      const limit = this.#timers.after(DRAIN_MS, resolve)
+      void this.#appends.ended().then(() => {
+        limit.cancel()
+        resolve()
+      })
+    })
+  }
+
+  /** Resolves when the appends that a drain has stored are written and answered. */
+  async beforeDisconnect(): Promise<void> {
+    this.#state = 'disconnecting'
+    // One turn writes them, and the next sends the responses.
+    if (this.isDraining) await this.#nextTurn().then(() => this.#nextTurn())
+  }
+
+  /**
+   * Whether a stop refuses an append. After a restart only a producer's last batch is known as a duplicate, so
+   * one that will be sent again must not be stored without its response.
+   */
+  refuses(acks: number): boolean {
+    return this.#state === 'closed' || (this.#state === 'disconnecting' && acks !== 0)
+  }
+
+  close(): void {
+    this.#state = 'closed'
+    this.#threads.close()
+  }
+
   /**
    * Tries to validate a batch synchronously, and throws if the batch is invalid.
    *
@@ -96,7 +140,10 @@ export class LargeAppends {
    * it to `finish`, which validates the batch later.
    */
   checkNow(records: SentRecords, request: RequestWork): CheckedRecords {
-    if (this.#threads.wants(records)) throw new UnfinishedCheck(records, 'thread')
+    if (this.#threads.wants(records, request.usesThread)) {
+      request.usesThread = true
+      throw new UnfinishedCheck(records, 'thread')
+    }
     if (this.#isTurnOver()) throw new UnfinishedCheck(records, 'busy')
     const checked = this.#attempt(records, request)
     if (checked === undefined) throw new UnfinishedCheck(records, 'large')

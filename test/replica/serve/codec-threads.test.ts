@@ -208,23 +208,64 @@ t.test('a batch is refused if its broker no longer leads, or its topic was creat
   t.equal(end(), 0)
 })
 
-t.test('a broker that closes ends its threads, and answers what they had', async (t) => {
-  const { w, threads, warnings } = await withThread(1)
-  const appends = [0, 1].map((partition) => w.append([{ records: large(), partition }]))
+t.test('a stop ends the threads, and stores what they had', async (t) => {
+  const { w, threads, warnings, end } = await withThread(1)
+  for (const partition of [0, 1, 0]) void w.append([{ records: large(), partition }], { acks: 0 })
+  await w.time.settle()
+  const ends = w.replicas.largeAppends.drain().then(() => [end(0), end(1)])
+  await w.time.settle()
+  t.same([await ends, threads[0]!.hasEnded, warnings], [[2, 1], true, []])
+})
+
+t.test('while a stop closes the connections, it stores only what no client will send again', async (t) => {
+  const { w, end } = await withThread(1)
+  void w.append([{ records: large(), partition: 0 }], { acks: 0 })
+  void w.append([{ records: large(), partition: 1 }], { acks: -1 })
+  await w.time.settle()
+  await w.replicas.largeAppends.beforeDisconnect()
+  await Promise.all([w.replicas.largeAppends.drain(), w.time.settle()])
+  t.same([end(0), end(1)], [1, 0])
+  t.match(await w.produce(small(), { partition: 1 }), { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
+})
+
+t.test('a broker that has closed refuses what was still queued', async (t) => {
+  const { w, threads, end } = await withThread(1)
+  const appends = [0, 1, 0].map((partition) => w.append([{ records: large(), partition }]))
   await w.time.settle()
   w.replicas.shutdown()
   await w.time.settle()
-  t.equal((await Promise.all(appends)).length, 2)
-  t.same([threads[0]!.hasEnded, warnings], [true, []])
+  t.match((await Promise.all(appends)).flat(), Array(3).fill({ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }))
+  t.same([end(0), end(1), threads[0]!.hasEnded], [0, 0, true])
+})
+
+t.test('a batch waits for a thread behind its equals, and not behind a much costlier one', async (t) => {
+  const { w, end } = await withThread(1)
+  void w.append([{ records: batch(900_000) }])
+  await w.time.settle()
+  void w.append([{ records: large(), partition: 1 }])
+  void w.append([{ records: batch(70_000), partition: 2 }])
+  await w.time.settle()
+  t.same([0, 1, 2].map(end), [0, 0, 1])
+})
+
+t.test('a request sends only one of its cheap batches to a thread, and all costly ones', async (t) => {
+  const { w, answer, end } = await withThread(1)
+  void w.append([batch(70_000), batch(70_000), batch(600_000)].map((records, partition) => ({ records, partition })))
+  await w.time.settle()
+  t.same([0, 1, 2].map(end), [0, 1, 0])
+  await answer()
+  await answer()
+  t.same([0, 1, 2].map(end), [1, 1, 1])
 })
 
 t.test(
   'by default a node has a thread for each core, up to four, but none with one core or little memory',
   async (t) => {
     t.same(
-      [1, 1.5, 2, 3.5, 64].map((cores) => defaultCodecThreads(512 * MIB, cores)),
+      [1, 1.5, 2, 3.5, 64].map((cores) => defaultCodecThreads(512 * MIB, cores, false)),
       [0, 0, 2, 3, 4],
     )
-    t.equal(defaultCodecThreads(511 * MIB, 8), 0)
+    t.equal(defaultCodecThreads(511 * MIB, 8, false), 0)
+    t.equal(defaultCodecThreads(512 * MIB, 8, true), 0, 'nor under a limit on its addresses')
   },
 )

@@ -125,10 +125,10 @@ t.test(
 
 function checker(warnings: string[] = [], config = configWith({})) {
   const logger = { ...silentLogger, warn: (line: string) => void warnings.push(line) }
-  const threads = { wants: () => false, check: async () => undefined }
+  const threads = { wants: () => false, check: async () => undefined, close() {} }
   const appends = new LargeAppends({
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
-    timers: { soon() {} },
+    timers: { soon() {} } as never,
     logger,
     threads,
   })

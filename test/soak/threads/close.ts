@@ -16,7 +16,7 @@ const WITHIN_MS = 60_000
 const LEAST_THREAD_BATCHES = 150
 const MOST_ROUNDS = 200
 
-/** Producers with acks=0 close their sockets right after their last write. Every record must be stored, in order. */
+/** Producers with acks=0 close their sockets right after their last write. Every record must be stored in order, also at a stop. */
 export function closeAfterSending(run: SoakRun): Promise<Outcome> {
   const { random } = run
   const start = () =>
@@ -24,7 +24,7 @@ export function closeAfterSending(run: SoakRun): Promise<Outcome> {
   return withNodes(run, 'acks=0 and a close, with codec threads', start, async (nodes, checks) => {
     const [node, client, ledger] = [nodes.node(1), new ClusterClient(nodes), new Ledger('gzip', PARTITIONS, true)]
     await client.createTopic(ledger.topic, PARTITIONS, 1, { 'compression.type': 'gzip' })
-    const sendAndClose = async (index: number) => {
+    const sendAndClose = async (index: number, awaitsRecords = true) => {
       const batches = Array.from({ length: 1 + random.below(30) }, () => mixedBatch(ledger, index, random))
       const frames = batches.flatMap(({ first, count, records }, id) => {
         ledger.acknowledge(index, first, count, first)
@@ -32,8 +32,10 @@ export function closeAfterSending(run: SoakRun): Promise<Outcome> {
         return encodeRequest(apiByKey(API_KEY.PRODUCE), 11, id, 'soak', { acks: 0, timeoutMs: 1000, topicData })
       })
       const socket = connect(node.address)
-      socket.end(Buffer.concat(frames), () => socket.destroy())
+      // The node closes its side when it has read everything.
+      socket.resume().end(Buffer.concat(frames), () => awaitsRecords && socket.destroy())
       await once(socket, 'close')
+      if (!awaitsRecords) return
       const { first, count } = batches.at(-1)!
       const ask = async () => (await client.fetch(1, ledger.topic, index, first + count)).highWatermark
       await until(WITHIN_MS, `not all ${first + count} records were stored`, ask, (end) => end >= first + count)
@@ -43,6 +45,9 @@ export function closeAfterSending(run: SoakRun): Promise<Outcome> {
       expect(++rounds <= MOST_ROUNDS, () => 'the node has hardly used a thread')
       await Promise.all(Array.from({ length: PARTITIONS }, (_, index) => sendAndClose(index)))
     }
+    await Promise.all(Array.from({ length: PARTITIONS }, (_, index) => sendAndClose(index, false)))
+    await checks.run('the node stops cleanly right after the last close', () => node.stop())
+    await node.start()
     say(`${ledger.sent} records on ${rounds * PARTITIONS} connections`)
     await verify(client, ledger, checks)
     await client.close()
