@@ -197,6 +197,15 @@ for (const partitions of [1, 3])
     },
   )
 
+t.test('a consumer that finishes exactly one partition in each run gets no finding', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 5 })
+  await broker.produce(
+    'orders',
+    [0, 1, 2, 3, 4].map((partition) => ({ partition, value: '1' })),
+  )
+  for (const _ of [1, 2, 3, 4]) await take(t, kafka, 1).then(async () => t.same(await kindsOf(broker), []))
+})
+
 t.test('a crash loop that follows healthy runs is named with its own offset and count', async (t) => {
   const { broker, kafka } = await start(t, { orders: { seed: ['1', '2', '3', 'oops', '5'] } })
   for (const _ of [1, 2]) await take(t, kafka, 1)
@@ -204,13 +213,13 @@ t.test('a crash loop that follows healthy runs is named with its own offset and 
   t.match(await onlyFinding(t, broker), { summary: /coming back to offset 3/, evidence: [/ 3 times/, /oops/] })
 })
 
-t.test('a crash loop is undecided while its group commits in another partition, and an error after that', async (t) => {
+t.test('a crash loop gets the command to skip only when its group commits in no other partition', async (t) => {
   const { broker, kafka } = await start(t, { orders: 2 })
   await broker.produce(
     'orders',
     ['oops', '2'].map((value) => ({ partition: 0, value })),
   )
-  for (const _ of [1, 2, 3]) {
+  for (const _ of [1, 2, 3, 4]) {
     const [{ offset }] = (await broker.produce('orders', [{ partition: 1, value: '1' }])) as [ProducedRecord]
     const consumer = await consume(t, kafka, 'orders', { autoCommit: false })
     await new Promise((resolve) => consumer.on(consumer.events.END_BATCH_PROCESS, resolve))
@@ -218,10 +227,10 @@ t.test('a crash loop is undecided while its group commits in another partition, 
     await consumer.commitOffsets(commits)
     await consumer.disconnect()
   }
-  const { code, stdout } = await doctor(broker.bootstrapServers)
-  t.equal(code, 0)
-  t.match(stdout, /^Undecided:\n.*offset 0 of orders-0.*3 times.*"oops"/)
-  t.notMatch(stdout, 'reset-offsets')
+  t.match(await onlyFinding(t, broker), {
+    summary: /offset 0 of orders-0/,
+    advice: /its log\. "[^"]+" shows the record\.$/,
+  })
   for (const _ of [1, 2]) await crash(t, kafka)
   t.match(await onlyFinding(t, broker), { advice: /--topic orders:0 --to-offset 1 / })
 })

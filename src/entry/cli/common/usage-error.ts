@@ -75,14 +75,16 @@ function problem(message: string, path: readonly string[], at: CurrentCommand): 
   const [word, ...rest] = at.words.slice(path.length - 1)
   if (word === undefined || !unknown.includes(word))
     return { text: unknownOptions(unknown, at.options), isSolved: true }
-  if (at.options.includes('config') && mayBeFile(word) && (path.length === 1 || at.commands.length === 0))
+  if (at.options.includes('config') && FILE_OF_SETTINGS.test(word) && (path.length === 1 || at.commands.length === 0))
     return { text: `Unexpected: ${word}. For a file of settings, write --config ${word}.` }
   if (at.commands.length > 0) return unknownCommand(word, rest, path, at)
   const unexpected = [word, ...rest].filter((each) => unknown.includes(each))
   return { text: `Unexpected: ${unexpected.join(' ')}` }
 }
 
-export const mayBeFile = (word: string): boolean => /\.(properties|env|conf|cfg)$|[/\\]/.test(word)
+const FILE_OF_SETTINGS = /\.(properties|env|conf|cfg)$/
+
+export const mayBeFile = (word: string): boolean => FILE_OF_SETTINGS.test(word) || /[/\\]/.test(word)
 
 function commandLines(path: readonly string[], commands: CurrentCommand['commands']): string[] {
   const usages = commands.map(([command]) => [...path, command].join(' '))

@@ -27,6 +27,8 @@ type Failure = Departure & Uncommitted & { readonly followsShort: boolean }
 interface Suspect extends GroupOffset {
   readonly span: Span
   readonly isCommitted: boolean
+  /** The number of other partitions in which the group has a commit. */
+  readonly others: number
 }
 
 /** The first record that a group has not committed, and what its consumers have done with it. */
@@ -93,8 +95,18 @@ const isSlow = ({ chronicle }: Survey, { groupId, failures }: Attempts): boolean
 
 /** A group without a commit may need none, so it must also have stopped at the record. */
 const isCertain = (survey: Survey, one: Attempts): boolean =>
-  (one.isCommitted || one.hasStopped) &&
-  futileOf(survey, one).filter((gone) => gone.how === 'left' && survey.chronicle.hasEnded(gone)).length >= FAILURES
+  (one.isCommitted || one.hasStopped) && (isAtStandstill(survey, one) || isOvertaken(survey, one))
+
+const exitsAmong = ({ chronicle }: Survey, failures: readonly Failure[]): number =>
+  failures.filter((gone) => gone.how === 'left' && chronicle.hasEnded(gone)).length
+
+const isAtStandstill = (survey: Survey, one: Attempts): boolean => exitsAmong(survey, futileOf(survey, one)) >= FAILURES
+
+/** A healthy consumer may finish one other partition in each run. After more runs than that, newer records have passed this one. */
+function isOvertaken(survey: Survey, { failures, others }: Attempts): boolean {
+  const withoutBacklog = failures.filter(({ wasBusy }) => !wasBusy)
+  return exitsAmong(survey, withoutBacklog) > Math.max(FAILURES, others)
+}
 
 const isRunning = ({ groups, nowMs }: Survey, { groupId, failures }: Attempts): boolean =>
   groups.get(groupId)?.members.length !== 0 || nowMs - failures.at(-1)!.atMs <= RESTART_MS
@@ -141,14 +153,17 @@ async function suspectsOf(survey: Survey): Promise<Suspect[]> {
       places.set(keyOf({ groupId, topic, partition }), { groupId, topic, partition, offset: start })
   }
   if (places.size === 0) return []
-  const commits = new Map(
-    (await survey.offsets()).filter((one) => one.offset >= 0 && places.has(keyOf(one))).map((one) => [keyOf(one), one]),
-  )
+  const groupIds = new Set(Array.from(places.values(), ({ groupId }) => groupId))
+  const all = (await survey.offsets()).filter((one) => one.offset >= 0 && groupIds.has(one.groupId))
+  const commits = new Map(all.map((one) => [keyOf(one), one]))
+  const byGroup = groupBy(all, ({ groupId }) => groupId)
   return [...places].flatMap(([key, beginning]) => {
     const place = commits.get(key) ?? beginning
     const span = spans.get(partitionKey(place))
     const isSuspect = span !== undefined && failuresAt(survey, place, place.offset).length > 0
-    return isSuspect ? { ...place, span, isCommitted: commits.has(key) } : []
+    const isCommitted = commits.has(key)
+    const others = (byGroup.get(place.groupId)?.length ?? 0) - Number(isCommitted)
+    return isSuspect ? { ...place, span, isCommitted, others } : []
   })
 }
 
@@ -197,7 +212,9 @@ function findingOfLoop(survey: Survey, one: Attempts): Finding {
     summary: `Group ${groupId} keeps coming back to ${placeText(one)}.`,
     evidence: [`Its consumer ${loopText(one)}.`, recordText(one)],
     advice: 'The consumer fails at this record, or at a later one before it commits: see its log.',
-    command: `To skip the record, stop the consumers and run: ${skipCommand(survey, { ...one, offset: record.offset, isFetched: true })}`,
+    command: isAtStandstill(survey, one)
+      ? `To skip the record, stop the consumers and run: ${skipCommand(survey, { ...one, offset: record.offset, isFetched: true })}`
+      : `"${survey.client.commands.showRecord(one, record.offset)}" shows the record.`,
     groupId,
     topic,
     partition,
