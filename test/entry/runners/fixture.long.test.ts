@@ -78,7 +78,8 @@ t.test('a service runs through tests that pass, and stops before the broker', as
 
 for (const [order, report] of [
   ['crash', /Likely cause:\n +service billing is gone: it left with offset 0 of orders-0/],
-  ['retries', /Likely cause:\n.* fetched again and again/],
+  // The service uses up its retries within the limit, and its restart skips the record.
+  ['retries', /Likely cause:\n.*received offset 0 of orders-0.*did not commit it, and began again at 1/],
 ] as const) {
   t.test(`a test without a wait fails alone if its order is "${order}"`, async (t) => {
     const { run, nextPasses, log } = await open(t)
