@@ -145,7 +145,7 @@ export class Session {
       const outcome = await (mends ? this.#settler.endTest(services, test) : this.#settler.settle(services, test))
       const crashed = markSpent(services, outcome)
       const doubts = [...outcome.doubts, ...(await this.#judgeLeftovers(test))]
-      const failures = [...Array.from(crashed, crashText), ...strictText(doubts)]
+      const failures = [...Array.from(crashed, crashText), ...doubts.map(strictText)]
       if (report === undefined && failures.length === 0) return undefined
       const crash = report ? undefined : failures.join('\n')
       return { crash, report: this.#complete(report ?? (await run.report()), outcome.causes) }

@@ -1,3 +1,4 @@
+import { clientText } from '../../../clients/identity.ts'
 import type { Client } from '../evidence/clients.ts'
 import type { Failure } from '../evidence/failures.ts'
 import type { History } from '../evidence/history.ts'
@@ -40,8 +41,7 @@ const MAX_NAMED = 4
 export const countOf = (count: number, noun: string): string =>
   `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`
 
-export const nameOf = ({ clientId }: Client): string =>
-  clientId === '' ? 'a client without an id' : `client ${clientId}`
+export const nameOf = ({ clientId }: Client): string => clientText(clientId)
 
 /**
  * Collects the problems that a chaos run finds, such as lost records. Records are listed under one problem if the same

@@ -136,7 +136,7 @@ export class RemoteTests {
     for (const groupId of stopped) this.#noteAbsence(groupId, `was stopped during ${testName(title)}`, true)
     for (const groupId of crashed) this.#noteAbsence(groupId, `has crashed during ${testName(title)}`, false)
     doubts.push(...this.#judgeReturns(isStrict && !hasFailed))
-    const failure = [...crashed.map(crashText), ...strictText(doubts)].join('\n') || null
+    const failure = [...crashed.map(crashText), ...doubts.map(strictText)].join('\n') || null
     const report = ofFailure ?? (failure ? await run.report() : undefined)
     return {
       failure,
@@ -199,7 +199,7 @@ export class RemoteTests {
     const client = isStrict
       ? await sources.view.waits.obstacleAfter(CLOSED_WITHIN_MS, look)
       : !this.#hasWarnedOfReset && look()
-    if (client && isStrict) throw new RangeError(strictText([resetText(client)]).join())
+    if (client && isStrict) throw new RangeError(strictText(resetText(client)))
     await this.#controls.reset({ nodes: true })
     if (!client) return
     this.#hasWarnedOfReset = true
@@ -216,7 +216,7 @@ export class RemoteTests {
     if (this.#contents !== contentsOf(view)) {
       const before = { title: undefined, hasFailed: false, awaitsCommits: true, quietMs: 0, isStrict }
       const { doubts } = await this.#settle(groupIds, before)
-      if (doubts.length > 0) throw new RangeError(strictText(doubts).join('\n'))
+      if (doubts.length > 0) throw new RangeError(doubts.map(strictText).join('\n'))
     }
     if (!(clears && (await this.#settler.clear(this.#controls, isStrict)))) {
       await this.#controls.reset({ nodes: true })

@@ -66,8 +66,8 @@ export interface Leftovers {
   howToDeclare(groupId: string): string
 }
 
-/** Returns the lines with which a strict test fails. */
-export const strictText = (doubts: readonly string[]): string[] => doubts.map((doubt) => `strict: ${doubt}`)
+/** Returns the line with which a strict test fails. */
+export const strictText = (doubt: string): string => `strict: ${doubt}`
 
 type Doubt = (text: string) => void
 
