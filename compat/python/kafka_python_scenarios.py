@@ -97,6 +97,10 @@ def group(assignor: type) -> None:
     topic = new_topic("shared", 4)
     settings = {"group_id": unique("group"), "partition_assignment_strategy": [assignor]}
     members = [new_consumer(topic, **settings) for _ in range(2)]
+    # A leader that learns of the topic after its join joins again, and kafka-python drops that assignment if it arrives
+    # between two polls. It does so with Apache Kafka too.
+    for member in members:
+        member.partitions_for_topic(topic)
     while [len(member.assignment()) for member in members] != [2, 2]:
         for member in members:
             member.poll(50)
