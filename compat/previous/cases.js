@@ -20,6 +20,8 @@ export const KNOWN = [
   'many schemas, one node, 128 MiB with console and metrics, plain, direct, one start, a restart',
   'lags beside many topics, one node, 128 MiB with metrics, plain, direct, one start, no event',
   'schemas, three processes, no limit, plain, direct, private names, a restart',
+  'recompressed batches, one node, no limit, plain, direct, one start, a stop during writes',
+  'recompressed batches, three processes, 1 GiB, plain, direct, one start, a stop during writes',
 ]
 
 /** A row's `needs` names rows of other tables, without which it makes no sense. One with `isOnlyKnown` is never drawn. */

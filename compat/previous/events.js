@@ -13,6 +13,27 @@ const MAX_CONNECTIONS = 100
 const FULL_MS = 7000
 const IMPATIENT = { 'enable.idempotence': false, 'socket.timeout.ms': 2000 }
 
+/**
+ * Where other processes can take over, the broker stays down until they have. If it is the controller, broker 2 gets
+ * the signal instead, so that the builds' times can be compared.
+ */
+const restartDuringWrites = (signal) => async (application, work) => {
+  const { cluster } = application
+  const hasOthers = cluster.programs.length > 1
+  const at = hasOthers && /^LeaderId\W+1$/m.test(await application.odradek('quorum', 'status')) ? 1 : 0
+  const ticker = new Ticker(application)
+  try {
+    await ticker.served()
+    const working = work()
+    await ticker.served()
+    await cluster.restart({ at, by: signal, meanwhile: () => hasOthers && ticker.served() })
+    await Promise.all([working, ticker.served()])
+  } finally {
+    await ticker.stop()
+  }
+  await application.allInSync()
+}
+
 export const EVENTS = {
   /** The first half of each case has no event either. */
   'no event': { isOnlyKnown: true, around: (_, work) => work() },
@@ -25,28 +46,9 @@ export const EVENTS = {
     },
   },
 
-  /**
-   * Where other processes can take over, it stays down until they have. If it is the controller, broker 2 is killed
-   * instead, so that the builds' times can be compared.
-   */
-  'kill -9 during writes': {
-    async around(application, work) {
-      const { cluster } = application
-      const hasOthers = cluster.programs.length > 1
-      const at = hasOthers && /^LeaderId\W+1$/m.test(await application.odradek('quorum', 'status')) ? 1 : 0
-      const ticker = new Ticker(application)
-      try {
-        await ticker.served()
-        const working = work()
-        await ticker.served()
-        await cluster.restart({ at, by: 'SIGKILL', meanwhile: () => hasOthers && ticker.served() })
-        await Promise.all([working, ticker.served()])
-      } finally {
-        await ticker.stop()
-      }
-      await application.allInSync()
-    },
-  },
+  'kill -9 during writes': { around: restartDuringWrites('SIGKILL') },
+
+  'a stop during writes': { isOnlyKnown: true, around: restartDuringWrites('SIGTERM') },
 
   /** Its records count as lost unless `scrub` fails. */
   'a segment is emptied': {

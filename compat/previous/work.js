@@ -124,6 +124,18 @@ export const WORK = {
     half: (app) => app.write('scans', 4, LARGE_BYTES, LARGE),
   },
 
+  /** It is enough to start a codec thread, where a node has any. The small batches stay on the event loop. */
+  'recompressed batches': {
+    topics: { images: 3 },
+    topicConfig: { 'compression.type': 'gzip' },
+    half: (app) =>
+      inLanes(3, 3, (index) =>
+        index === 0
+          ? app.write('images', 2000, 100, { 'batch.num.messages': 5, 'compression.codec': 'lz4' })
+          : app.write('images', 400, 50_000),
+      ),
+  },
+
   'a backlog': {
     topics: { clicks: 200 },
     // Each layout stores up to 300 MB.
