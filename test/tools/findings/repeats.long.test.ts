@@ -229,7 +229,7 @@ t.test('a crash loop gets the command to skip only when its group commits in no 
   }
   t.match(await onlyFinding(t, broker), {
     summary: /offset 0 of orders-0/,
-    advice: /its log\. "[^"]+" shows the record\.$/,
+    advice: /or it has paused the partition: see its log\. "[^"]+" shows the record\.$/,
   })
   for (const _ of [1, 2]) await crash(t, kafka)
   t.match(await onlyFinding(t, broker), { advice: /--topic orders:0 --to-offset 1 / })

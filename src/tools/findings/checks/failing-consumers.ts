@@ -205,14 +205,15 @@ const loopText = (one: Attempts): string =>
 
 function findingOfLoop(survey: Survey, one: Attempts): Finding {
   const { groupId, topic, partition, record, isCommitted } = one
+  const standsStill = isAtStandstill(survey, one)
   return {
     kind: 'group-stuck',
     key: [groupId, topic, partition, record.offset],
     severity: 'error',
     summary: `Group ${groupId} keeps coming back to ${placeText(one)}.`,
     evidence: [`Its consumer ${loopText(one)}.`, recordText(one)],
-    advice: 'The consumer fails at this record, or at a later one before it commits: see its log.',
-    command: isAtStandstill(survey, one)
+    advice: `The consumer fails at this record, or at a later one before it commits${standsStill ? '' : ', or it has paused the partition'}: see its log.`,
+    command: standsStill
       ? `To skip the record, stop the consumers and run: ${skipCommand(survey, { ...one, offset: record.offset, isFetched: true })}`
       : `"${survey.client.commands.showRecord(one, record.offset)}" shows the record.`,
     groupId,
