@@ -409,13 +409,19 @@ export class BrokerPart {
     const disconnect = async (): Promise<void> => {
       await largeAppends.beforeDisconnect()
       await server.close()
-      if (!largeAppends.isEmpty) await largeAppends.drain()
+      if (largeAppends.needsDrain) await largeAppends.drain()
       this.#close()
     }
-    // While the connections are open and this broker leads, these appends can still succeed and be answered.
-    if (!largeAppends.isEmpty) await largeAppends.drain()
+    const isAtOnce = (): boolean =>
+      !handOver || (this.#isLastLive() && isController(live.values) && quorum.voters.length === 1)
+    if (largeAppends.needsDrain && isAtOnce()) {
+      if (this.#resources.setup.temporary) largeAppends.close()
+      else await largeAppends.beforeDisconnect()
+    }
+    // The queued appends can succeed only while this broker leads.
+    if (largeAppends.needsDrain) await largeAppends.drain()
     const isLastLive = !handOver || this.#isLastLive()
-    const atOnce = !handOver || (isLastLive && isController(live.values) && quorum.voters.length === 1)
+    const atOnce = isAtOnce()
     if (isLastLive && this.tiering !== undefined) await this.tiering.release()
     if (atOnce) {
       // Close the replica fetchers before anything else. The leaders that they fetch from are stopping at the same

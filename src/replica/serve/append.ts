@@ -154,7 +154,7 @@ export class ProduceOperation implements WriteWaiter {
    */
   #appendLater(partition: Partition, entry: ProduceEntry, position: number, first?: UnfinishedCheck): void {
     this.#unwritten += 1
-    this.#manager.largeAppends.add(partition, async () => {
+    this.#manager.largeAppends.add(partition, this.#request.acks, async () => {
       const result = first ?? this.#refuseIfTooLate(partition, entry) ?? this.#tryAppend(entry, this.#checkNow)
       const final = result instanceof UnfinishedCheck ? await this.#finishCheck(partition, entry, result) : result
       this.#setResult(final, entry, position)

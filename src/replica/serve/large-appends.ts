@@ -6,7 +6,7 @@ import type { Steps } from '../../../protocol/steps.ts'
 import type { Logger } from '../../base/logger.ts'
 import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
 import { SHARED_MS } from '../../base/scheduling/turn-times.ts'
-import type { Clock, Timers } from '../../base/time.ts'
+import type { Clock, Timer, Timers } from '../../base/time.ts'
 import { endOfTurn } from '../../base/time.ts'
 import { type CheckedRecords, checkRecords, type SentRecords } from '../../log/operations/append/record-checks.ts'
 import type { CodecThreads } from '../codec-threads/codec-threads.ts'
@@ -23,7 +23,7 @@ const SLICE: { turnBytes: number; turnMs: number } = { turnBytes: 4 * 1024 * 102
 /** The limits on all validation in one turn. */
 const TURN: typeof SLICE = { turnBytes: BROKER_LIMITS.turnBytes, turnMs: SHARED_MS.validation }
 
-/** How long a stop waits for the appends that are queued. */
+/** How long a stop waits in all for queued appends. `docker stop` allows 10 s, and the logs must still be flushed. */
 const DRAIN_MS = 5000
 
 /** The cost of validating the batches of one Produce request, in bytes and in time. */
@@ -60,8 +60,6 @@ export class UnfinishedCheck {
  * turns. Batches that cost much go to codec threads, if there are any (ADR 12).
  */
 export class LargeAppends {
-  /** Set by a stop, whose time limit it extends. */
-  isDraining = false
   /**
    * - `disconnecting`: a later response may not reach its client.
    * - `closed`: the logs may have written their last snapshots.
@@ -79,6 +77,9 @@ export class LargeAppends {
    */
   #turn: { bytes: number; ms: number } | undefined
   #reportedPackages = 0
+  /** The queued appends with acks=0. */
+  #unanswered = 0
+  #drainLimit: { readonly timer: Timer; readonly reached: Promise<void> } | undefined
 
   constructor(options: { clock: Clock; timers: Timers; logger: Logger; threads: Threads }) {
     this.#clock = options.clock
@@ -96,28 +97,50 @@ export class LargeAppends {
   }
 
   /** Runs `append` after the earlier appends to the partition. */
-  add(partition: Partition, append: () => Promise<void>): void {
-    void this.#appends.run(partition, append)
+  add(partition: Partition, acks: number, append: () => Promise<void>): void {
+    const ended = this.#appends.run(partition, append)
+    if (acks !== 0) return
+    this.#unanswered += 1
+    void ended.finally(() => this.#unanswered--)
   }
 
-  /** Ends the threads, and waits for the appends that are queued. A producer with acks=0 takes them for stored. */
-  drain(): Promise<void> {
-    this.isDraining = true
+  /** Only a producer with acks=0 takes a queued batch for stored. The others send theirs again. */
+  get needsDrain(): boolean {
+    return this.#unanswered > 0 && this.#state !== 'closed'
+  }
+
+  /** Whether a stop has begun to wait, which extends its time limit. */
+  get isDraining(): boolean {
+    return this.#drainLimit !== undefined
+  }
+
+  /** Ends the threads, and waits for the appends that are queued. */
+  async drain(): Promise<void> {
     this.#threads.close()
-    return new Promise((resolve) => {
-      const limit = this.#timers.after(DRAIN_MS, resolve)
-      void this.#appends.ended().then(() => {
-        limit.cancel()
+    this.#drainLimit ??= this.#limitDrain()
+    await Promise.race([this.#appends.ended(), this.#drainLimit.reached])
+  }
+
+  #limitDrain(): { timer: Timer; reached: Promise<void> } {
+    let timer!: Timer
+    const reached = new Promise<void>((resolve) => {
+      timer = this.#timers.after(DRAIN_MS, () => {
+        if (this.needsDrain)
+          this.#logger.warn(`the stop has waited ${DRAIN_MS} ms for batches with acks=0, and may drop the rest`, {
+            batches: this.#unanswered,
+          })
         resolve()
       })
     })
+    return { timer, reached }
   }
 
-  /** Resolves when the appends that a drain has stored are written and answered. */
+  /** Resolves when the appends that were stored from the queue are written and answered. */
   async beforeDisconnect(): Promise<void> {
+    if (this.#state === 'closed') return
     this.#state = 'disconnecting'
     // One turn writes them, and the next sends the responses.
-    if (this.isDraining) await this.#nextTurn().then(() => this.#nextTurn())
+    if (this.isDraining || !this.isEmpty) await this.#nextTurn().then(() => this.#nextTurn())
   }
 
   /**
@@ -130,6 +153,7 @@ export class LargeAppends {
 
   close(): void {
     this.#state = 'closed'
+    this.#drainLimit?.timer.cancel()
     this.#threads.close()
   }
 

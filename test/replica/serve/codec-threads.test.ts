@@ -222,10 +222,43 @@ t.test('while a stop closes the connections, it stores only what no client will 
   void w.append([{ records: large(), partition: 0 }], { acks: 0 })
   void w.append([{ records: large(), partition: 1 }], { acks: -1 })
   await w.time.settle()
-  await w.replicas.largeAppends.beforeDisconnect()
+  await Promise.all([w.replicas.largeAppends.beforeDisconnect(), w.time.settle()])
   await Promise.all([w.replicas.largeAppends.drain(), w.time.settle()])
   t.same([end(0), end(1)], [1, 0])
   t.match(await w.produce(small(), { partition: 1 }), { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
+})
+
+t.test('a stop need not wait for batches whose producers will send them again, nor once it has closed', async (t) => {
+  const { w, answer } = await withThread(1)
+  const { largeAppends } = w.replicas
+  const needsDrainAfter = async (acks: number) => {
+    void w.append([{ records: large() }], { acks })
+    await w.time.settle()
+    return largeAppends.needsDrain
+  }
+  t.same([await needsDrainAfter(-1), await needsDrainAfter(1), await needsDrainAfter(0)], [false, false, true])
+  for (let left = 3; left > 0; left--) await answer()
+  t.equal(largeAppends.needsDrain, false)
+  t.equal(await needsDrainAfter(0), true)
+  largeAppends.close()
+  t.equal(largeAppends.needsDrain, false)
+})
+
+t.test('the waits of a stop share one limit, and it warns of what it may drop', async (t) => {
+  const { w, warnings } = await withThread(1)
+  const { largeAppends } = w.replicas
+  largeAppends.add([...w.replicas.partitions()][0]!, 0, () => new Promise(() => {}))
+  let waits = 0
+  void largeAppends
+    .drain()
+    .then(() => waits++)
+    .then(() => largeAppends.drain())
+    .then(() => waits++)
+  await w.time.advance(4999)
+  t.same([waits, warnings], [0, []])
+  await w.time.advance(1)
+  await w.time.settle()
+  t.same([waits, warnings], [2, ['the stop has waited 5000 ms for batches with acks=0, and may drop the rest']])
 })
 
 t.test('a broker that has closed refuses what was still queued', async (t) => {
