@@ -80,6 +80,9 @@ const HARMLESS_APIS = /^(Describe|List(?!Offsets)|Delete|ApiVersions|LeaveGroup)
 /** These errors say that the cluster already is as the client wants it. */
 const ALREADY_DONE = ['TOPIC_ALREADY_EXISTS', 'INVALID_PARTITIONS', 'NO_REASSIGNMENT_IN_PROGRESS']
 
+/** Begins the message of an error whose code does not tell whether the cluster already is as the client wants it. */
+export const NOTHING_TO_CHANGE = 'nothing to change: '
+
 /** Returns whether an error only answers what the client has asked. */
 export const isAnswer = (api: string, error: string): boolean =>
   (HARMLESS_APIS.test(api) && !isDenialError(error)) || ALREADY_DONE.includes(error)

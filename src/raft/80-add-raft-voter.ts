@@ -2,6 +2,7 @@ import type { ApiVersionsResponse } from '../../protocol/api/18-api-versions.ts'
 import type { AddRaftVoterRequest } from '../../protocol/api/80-add-raft-voter.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { NOTHING_TO_CHANGE } from '../../protocol/remedies.ts'
 import { assert } from '../base/assert.ts'
 import type { Leader } from './leader.ts'
 import { hasCaughtUp } from './progress.ts'
@@ -65,7 +66,8 @@ function refusalOf(
   const refusal = keyRefusal({ id, directoryId }) ?? changeRefusal(quorum, leader)
   const known = voterOf(quorum.voters, id)
   if (refusal !== undefined || known === undefined) return refusal
-  return changeResult(ErrorCode.DUPLICATE_VOTER, `node ${describeKey(known)} is a voter already`)
+  const start = known.directoryId === directoryId ? NOTHING_TO_CHANGE : ''
+  return changeResult(ErrorCode.DUPLICATE_VOTER, `${start}node ${describeKey(known)} is a voter already`)
 }
 
 /** Sends ApiVersions to the new voter; returns the time of the next attempt. */

@@ -1,5 +1,6 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { NOTHING_TO_CHANGE } from '../../protocol/remedies.ts'
 import { assert } from '../base/assert.ts'
 import type { QuorumState } from './quorum-state.ts'
 import type { RaftReply, RaftRequestOf, ReplicaKey } from './types.ts'
@@ -45,5 +46,7 @@ function voterRefusal({ voters }: QuorumState, key: ReplicaKey): ChangeResult | 
   const isKnown = voters.some((voter) => sameKey(voter, key))
   if (isKnown && voters.length > 1) return undefined
   const reason = isKnown ? 'it is the only voter' : `the voters are ${voters.map(describeKey).join(', ')}`
-  return changeResult(ErrorCode.VOTER_NOT_FOUND, `cannot remove node ${describeKey(key)}: ${reason}`)
+  const mayMeanVoter = voters.some(({ id, directoryId }) => id === key.id || directoryId === key.directoryId)
+  const start = mayMeanVoter ? '' : NOTHING_TO_CHANGE
+  return changeResult(ErrorCode.VOTER_NOT_FOUND, `${start}cannot remove node ${describeKey(key)}: ${reason}`)
 }

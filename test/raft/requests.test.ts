@@ -310,7 +310,13 @@ t.test(
     t.match(message(80, addition(4, ZERO_UUID)), /needs the node id and the directory id/)
     t.match(message(80, { ...addition(4), listeners: [] }), /needs an endpoint for the listener CONTROLLER$/)
     t.equal(message(80, addition(2, directoryId(8))), `node 2 (directory ${directoryId(2)}) is a voter already`)
-    t.match(message(81, removal(7)), /^cannot remove node 7 .*: the voters are 1 .*, 2 .*, 3 /)
+    t.match(message(80, addition(2)), /^nothing to change: node 2 .* is a voter already$/)
+    t.match(
+      message(81, { ...removal(2), voterDirectoryId: directoryId(8) }),
+      /^cannot remove node 2 .*: the voters are 1 /,
+    )
+    t.match(message(81, { ...removal(2), voterId: 22 }), /^cannot remove node 22 /)
+    t.match(message(81, removal(7)), /^nothing to change: cannot remove node 7 .*: the voters are 1 .*, 2 .*, 3 /)
     sim.add({ id: 4, log: new MemoryLog(), bootstrapServers: [] })
     t.match(message(80, addition(4), 2100), /^node 4 .* was not added: it has not caught up/)
     leader.receive({ apiKey: 81, version: 0, body: { clusterId: null, ...removal(follower.id) } } as never, () => {})

@@ -1,7 +1,7 @@
 import { type Denial, denialKey } from '../../../protocol/denial.ts'
 import { isRetriable } from '../../../protocol/errors.ts'
 import { type LoggedRefusal, RECENT_MS } from '../../../protocol/observations.ts'
-import { isAnswer, REMEDIES, remedyFor } from '../../../protocol/remedies.ts'
+import { isAnswer, NOTHING_TO_CHANGE, REMEDIES, remedyFor } from '../../../protocol/remedies.ts'
 import { clusterCommands } from '../../base/advice.ts'
 import { BoundedMap } from '../../base/bounded.ts'
 import type { Logger } from '../../base/logger.ts'
@@ -27,8 +27,8 @@ const RECOVERED = [
   'REBOOTSTRAP_REQUIRED',
 ]
 
-function isIncurable(api: string, code: number, { error, isInjected }: Failure): boolean {
-  if (isInjected || isAnswer(api, error)) return false
+function isIncurable(api: string, code: number, { error, message, isInjected }: Failure): boolean {
+  if (isInjected || isAnswer(api, error) || message?.startsWith(NOTHING_TO_CHANGE)) return false
   if (error === 'CORRUPT_MESSAGE') return api === 'Produce'
   return Object.hasOwn(REMEDIES, error) || !(isRetriable(code) || RECOVERED.includes(error))
 }

@@ -53,6 +53,21 @@ t.test('errors that clients retry or expect, and injected ones, are not logged',
   t.same(lines, [])
 })
 
+t.test('a change of the voters that is done already is not logged, but one that has failed is', async (t) => {
+  const { lines, add } = refusalLog()
+  const addBoth = (message: string) => {
+    add('AddRaftVoter', ErrorCode.DUPLICATE_VOTER, { message })
+    add('RemoveRaftVoter', ErrorCode.VOTER_NOT_FOUND, { message })
+  }
+  addBoth('nothing to change: node 2')
+  t.same(lines, [])
+  addBoth('node 2 has another directory id')
+  t.match(
+    lines.map(([line]) => line),
+    [/^refused AddRaftVoter with DUPLICATE_VOTER/, /^refused RemoveRaftVoter with VOTER_NOT_FOUND/],
+  )
+})
+
 t.test('a flood of different refusals gives 21 lines a minute, and is kept in bounded memory', async (t) => {
   const { log, lines, add } = refusalLog()
   for (let n = 0; n < 1000; n++) add('Metadata', ErrorCode.INVALID_TOPIC_EXCEPTION, { topic: `bad ${n}` })

@@ -51,6 +51,12 @@ t.test(
     t.match(await remove('2'), { code: 1, stderr: /Node 2 is not a voter/ })
     t.match(await add(), { code: 0, stdout: /^Added controller 2/ })
     t.match(await add(), { code: 0, stdout: /a voter already/ })
+    const { stdout: report } = await odradek('doctor')
+    t.match(report, /No findings|Errors: 0/)
+    t.notMatch(report, /DUPLICATE_VOTER/, 'a repeated request is no mistake')
+    const newDisk = ['--data-dir', join(home, 'new')]
+    await runCommand(['storage', 'format', '-t', CLUSTER_ID, '-c', fileOf(2), '-N', ...newDisk])
+    t.match(await add(...newDisk), { code: 1, stderr: /another directory id\. First run: .*remove-controller 2/ })
 
     await start(3, 'controller.quorum.auto.join.enable=true')
     await until(async () => (await voters()) === 3)
