@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { SharedNode } from '../apache/node.js'
 import { run, scenario } from '../lib/runner.js'
 import { anyKafka } from './any-kafka.js'
-import { openTab } from './browser.js'
+import { DEADLINE_MS, openTab } from './browser.js'
 import { startProgram } from './program.js'
 import { Shop } from './shop.js'
 
@@ -47,4 +47,4 @@ scenario('the flow has groups and lag without a journal, and a trace has no writ
 
 scenario('Apache Kafka stops cleanly', () => shop.close().then(() => node.remove()))
 
-await run('console of Apache Kafka', { ownNodes: true })
+await run('console of Apache Kafka', { ownNodes: true, deadlineMs: DEADLINE_MS })

@@ -3,13 +3,28 @@ import { join } from 'node:path'
 import axe from 'axe-core'
 import { chromium } from 'playwright-core'
 
-export const TIMEOUT_MS = 30_000
+/** On a busy machine a page rests for up to 20 s between two loads, and a rate needs two of them. */
+export const TIMEOUT_MS = 60_000
+/** A scenario waits for many things in turn. */
+export const DEADLINE_MS = 5 * TIMEOUT_MS
 const FLAGS = ['--disable-gpu', '--disable-quic', '--disable-background-networking', '--disable-component-update']
 
 export const DESKTOP = { width: 1280, height: 800 }
 export const LAPTOP = { width: 1440, height: 900 }
 export const PHONE = { width: 375, height: 740 }
 const LOOKS = { light: ['light', DESKTOP], dark: ['dark', DESKTOP], phone: ['light', PHONE] }
+
+/** Runs in the page. It keeps the notifications since the last click, which a busy machine would miss when they go. */
+function keepNotifications() {
+  window.notifications = []
+  new MutationObserver((changes) => {
+    for (const { target } of changes) {
+      const region = (target.closest ? target : target.parentElement)?.closest('.toasts, button[aria-live]')
+      if (region?.textContent && region.checkVisibility()) window.notifications.push(region.textContent)
+    }
+  }).observe(document, { subtree: true, childList: true, characterData: true })
+  addEventListener('click', () => window.notifications.splice(0), true)
+}
 
 /** Opens a browser tab that records every script error, and every request to a server other than the console. */
 export async function openTab(options = {}) {
@@ -21,8 +36,19 @@ export async function openTab(options = {}) {
   page.on('pageerror', (error) => faults.push(error.stack))
   page.on('console', (line) => /Content Security Policy|Trusted/.test(line.text()) && faults.push(line.text()))
   page.on('request', (request) => consoles.has(new URL(request.url()).origin) || faults.push(request.url()))
+  await page.addInitScript(keepNotifications)
+  /** Waits for a notification with this text after the last click. It must differ from the one that it replaces. */
+  async function isTold(text) {
+    await page
+      .waitForFunction((text) => window.notifications.some((one) => one.includes(text)), text, { polling: 50 })
+      .catch(async (cause) => {
+        const shown = await page.evaluate(() => [...window.notifications, document.querySelector('dialog')?.innerText])
+        throw new Error(`no notification says "${text}"; the page has:\n${shown.join('\n')}`, { cause })
+      })
+  }
   return {
     page,
+    isTold,
     /** Opens a page of the console at `url`, and waits until it has loaded. */
     async open(url, path, query = {}) {
       consoles.add(url)
@@ -36,7 +62,7 @@ export async function openTab(options = {}) {
     async killNode(id) {
       await page.getByRole('button', { name: `Kill node ${id}` }).click()
       await page.getByRole('button', { name: 'Kill', exact: true }).click()
-      await page.getByText(`Node ${id} is killed.`).waitFor()
+      await isTold(`Node ${id} is killed.`)
     },
     rows: (table) => page.getByRole('table', { name: table, exact: true }).locator('tbody tr'),
     sees: (text, within = page) => within.getByText(text).first().waitFor(),

@@ -66,6 +66,5 @@ export function chaos(tab) {
         await cluster.stop()
       }
     },
-    { deadlineMs: 180_000 },
   )
 }

@@ -63,7 +63,7 @@ export function formatScenarios({ tab, shop, url, bootstrap, registryUrl }) {
     await named('to').selectOption('users')
     await named('tombstone').check()
     await confirm()
-    await sees('Written to users, partition 0, offset 2.')
+    await tab.isTold('Written to users, partition 0, offset 2.')
     await sees('tombstone', rows('Records').locator('.tag'))
     await sees('{"name":"Müller"}', rows('Records'))
     assert.equal(await rows('Records').getByText('tombstone').count(), 1)
@@ -91,7 +91,7 @@ export function formatScenarios({ tab, shop, url, bootstrap, registryUrl }) {
     await button('Replay 4 selected').click()
     await sees('3 to bills, 1 to boxes.')
     await confirm()
-    await sees('Written: 3 to bills, 1 to boxes.')
+    await tab.isTold('Written: 3 to bills, 1 to boxes.')
     const written = ['bills', 'boxes'].flatMap((topic) => consumed(bootstrap, topic))
     assert.deepEqual(
       written.map(({ topic, partition, value }) => [`${topic} ${partition}`, value]).sort(),
@@ -112,7 +112,7 @@ export function formatScenarios({ tab, shop, url, bootstrap, registryUrl }) {
     await replace('value', 'Ada', 'Eve')
     assert.equal(await named('valueVersion').inputValue(), '1')
     await confirm()
-    await sees('Written to people')
+    await tab.isTold('Written to people')
     const [original, copy] = consumed(bootstrap, 'people')
     assert.deepEqual([copy.value, copy.headers], ['\x06Eve\x021', original.headers])
     tab.assertNoFaults()
@@ -135,12 +135,12 @@ export function formatScenarios({ tab, shop, url, bootstrap, registryUrl }) {
     await examine('produce-message')
     await named('value').fill('{"why":"late"}')
     await confirm()
-    await sees('Written to carts')
+    await tab.isTold('Written to carts')
     await edit('carts', '0:0')
     await sees('@kafkajs/confluent-schema-registry')
     await replace('value', 'spool', 'thread')
     await confirm()
-    await sees('Written to carts, partition 0, offset 3.')
+    await tab.isTold('Written to carts, partition 0, offset 3.')
     assert.deepEqual(
       consumed(bootstrap, 'carts')
         .slice(2)
@@ -171,7 +171,7 @@ export function formatScenarios({ tab, shop, url, bootstrap, registryUrl }) {
     await button('Edit and produce').click()
     await replace('value', '2500', '0.5')
     await confirm()
-    await sees('Written to prices')
+    await tab.isTold('Written to prices')
     const copy = consumed(bootstrap, 'prices')[3]
     assert.deepEqual([copy.key, bytesOf(copy, 'value')], ['ab', double(0.5)])
     tab.assertNoFaults()
@@ -204,7 +204,7 @@ export function formatScenarios({ tab, shop, url, bootstrap, registryUrl }) {
       await replace('value', '120', '7')
       assert.ok(!(await page.content()).includes(home))
       await confirm()
-      await sees('Written to results')
+      await tab.isTold('Written to results')
       await button('Produce').click()
       await eventually('the example is filled in', async () => (await named('value').inputValue()).includes('cost'))
       await named('key').fill('9')
@@ -212,7 +212,7 @@ export function formatScenarios({ tab, shop, url, bootstrap, registryUrl }) {
       await eventually('the example follows', async () => (await named('value').inputValue()).includes('"name"'))
       await named('value').fill('{"name":"x"}')
       await confirm()
-      await sees('Written to results, partition 0, offset 4.')
+      await tab.isTold('Written to results, partition 0, offset 4.')
       const written = consumed(broker.bootstrap, 'results').slice(3)
       assert.deepEqual(
         written.flatMap((record) => [bytesOf(record, 'key'), bytesOf(record, 'value')]),

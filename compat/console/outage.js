@@ -94,6 +94,5 @@ export function outage({ tab, url }) {
       await eventually('the brokers are green again', async () => (await greenMarks()).includes('3 of 3'))
       tab.assertNoFaults()
     },
-    { deadlineMs: 240_000 },
   )
 }

@@ -82,6 +82,5 @@ export function replication(tab) {
         await cluster.stop()
       }
     },
-    { deadlineMs: 180_000 },
   )
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { eventually, run, scenario } from '../lib/runner.js'
 import { anyKafka } from './any-kafka.js'
-import { DESKTOP, openTab, PHONE } from './browser.js'
+import { DEADLINE_MS, DESKTOP, openTab, PHONE } from './browser.js'
 import { chaos } from './chaos.js'
 import { flow } from './flow.js'
 import { formatScenarios } from './formats.js'
@@ -34,6 +34,36 @@ scenario('the page weighs at most 300 kB', async ({ note }) => {
   )
   note(`${bytes} bytes`)
   assert(bytes > 10_000 && bytes <= MAX_PAGE_BYTES)
+})
+
+scenario('a notification goes after six seconds, and does not take the next one with it', async () => {
+  const own = await openTab()
+  const { clock } = own.page
+  const notification = own.page.locator('.toasts p')
+  const copy = () => own.button('Copy').dispatchEvent('click')
+  try {
+    await clock.install({ time: 0 })
+    await own.open(cluster.url, '')
+    await own.button('Connect').click()
+    // With this clipboard, the notification is there when the click has ended.
+    await own.page.evaluate(() => {
+      navigator.clipboard.writeText = async () => {}
+    })
+    // Each response would render the page again.
+    await own.page.route('**/api/**', () => {})
+    await clock.pauseAt(3_600_000)
+    await copy()
+    assert(await notification.isVisible())
+    await clock.runFor(5000)
+    await copy()
+    // A busy browser has no frame between the second notification and the end of the first.
+    await clock.fastForward(2000)
+    assert.equal(await notification.count(), 1)
+    await clock.runFor(4000)
+    assert.equal(await notification.count(), 0)
+  } finally {
+    await own.close()
+  }
 })
 
 anyKafka({ tab, shop, ...cluster })
@@ -110,7 +140,7 @@ scenario('controls: a fault is a switch, and the client has its errors', async (
   const producer = await shop.producerOf('unlucky', { retry: { retries: 0 } })
   await assert.rejects(producer.send({ topic: 'orders', messages: [{ value: 'lost' }] }))
   await fails.click()
-  await sees('The fault is removed.')
+  await tab.isTold('The fault is removed.')
   await open('clients')
   await page.getByRole('link', { name: 'unlucky' }).click()
   await sees('NOT_ENOUGH_REPLICAS', rows('Last errors').filter({ hasText: 'orders' }))
@@ -187,34 +217,30 @@ scenario('bad input: a long search shows progress, can be stopped, and says that
   tab.assertNoFaults()
 })
 
-scenario(
-  'axe-core finds nothing serious, and nothing is wider than a phone',
-  async () => {
-    const found = []
-    const examine = async (name) => {
-      const light = await tab.violations()
-      await page.emulateMedia({ colorScheme: 'dark' })
-      await page.setViewportSize(PHONE)
-      const dark = await tab.violations(['color-contrast'])
-      const isWide = await page.evaluate(() => document.documentElement.scrollWidth > innerWidth)
-      await page.emulateMedia({ colorScheme: 'light' })
-      await page.setViewportSize(DESKTOP)
-      found.push(...[...light, ...dark, ...(isWide ? ['too wide'] : [])].map((text) => `${name}: ${text}`))
-    }
-    for (const [name, path, query] of PAGES) {
-      // The topic page and the broker page are filtered down to a few rows. The accessibility check then runs much
-      // faster, but still covers the same markup.
-      await open(path, path === 'topic' || path === 'broker' ? { ...query, key: 'order-42', q: 'cleanup' } : query)
-      await examine(name)
-    }
-    await button('Add fault').click()
-    await examine('dialog')
-    await page.keyboard.press('Escape')
-    assert.deepEqual(found, [])
-    tab.assertNoFaults()
-  },
-  { deadlineMs: 180_000 },
-)
+scenario('axe-core finds nothing serious, and nothing is wider than a phone', async () => {
+  const found = []
+  const examine = async (name) => {
+    const light = await tab.violations()
+    await page.emulateMedia({ colorScheme: 'dark' })
+    await page.setViewportSize(PHONE)
+    const dark = await tab.violations(['color-contrast'])
+    const isWide = await page.evaluate(() => document.documentElement.scrollWidth > innerWidth)
+    await page.emulateMedia({ colorScheme: 'light' })
+    await page.setViewportSize(DESKTOP)
+    found.push(...[...light, ...dark, ...(isWide ? ['too wide'] : [])].map((text) => `${name}: ${text}`))
+  }
+  for (const [name, path, query] of PAGES) {
+    // The topic page and the broker page are filtered down to a few rows. The accessibility check then runs much
+    // faster, but still covers the same markup.
+    await open(path, path === 'topic' || path === 'broker' ? { ...query, key: 'order-42', q: 'cleanup' } : query)
+    await examine(name)
+  }
+  await button('Add fault').click()
+  await examine('dialog')
+  await page.keyboard.press('Escape')
+  assert.deepEqual(found, [])
+  tab.assertNoFaults()
+})
 
 scenario('cluster: a follower is stopped, the ISR shrinks, acks=all fails, and both recover', async () => {
   await shop.close()
@@ -234,7 +260,7 @@ scenario('cluster: a follower is stopped, the ISR shrinks, acks=all fails, and b
   await button(`Start node ${follower}`).click()
   await sees('In sync', rows('Partitions'))
   await produce()
-  await sees('Written to ledger, partition 0, offset 0.')
+  await tab.isTold('Written to ledger, partition 0, offset 0.')
   tab.assertNoFaults()
 })
 
@@ -268,4 +294,4 @@ scenario('a broker that goes away is said, and the page recovers', async () => {
   tab.assertNoFaults()
 })
 
-await run('console', { ownNodes: true })
+await run('console', { ownNodes: true, deadlineMs: DEADLINE_MS })

@@ -9,7 +9,6 @@ import { DESKTOP, LAPTOP, TIMEOUT_MS } from './browser.js'
 import { BINARY, startProgram } from './program.js'
 
 export const PATIENCE_MS = 150_000
-const SLOW = { deadlineMs: 2 * PATIENCE_MS }
 const LEAST_NAME_PX = 11
 
 const until = (what, probe) => eventually(what, probe, PATIENCE_MS)
@@ -89,7 +88,6 @@ export function usualSize(tab) {
       note(`${logged.length} lines`)
       assert(logged.length <= 20, broker.log())
     },
-    SLOW,
   )
 
   for (const perSecond of [2, 1000])
@@ -121,7 +119,6 @@ export function usualSize(tab) {
         note(`${application.orders()} orders, ${events().filter(({ kind }) => kind === 'received').length} reads`)
         assert.deepEqual(earlyReads(events()), [])
       },
-      SLOW,
     )
 
   scenario(
@@ -172,31 +169,26 @@ export function usualSize(tab) {
       await page.setViewportSize(DESKTOP)
       tab.assertNoFaults()
     },
-    SLOW,
   )
 
-  scenario(
-    'usual size: the terminal tells of skipped records, and of a member without a topic',
-    async ({ note }) => {
-      const { broker, application } = await running()
-      const kafka = new kafkajs.Kafka({
-        clientId: 'late',
-        brokers: [broker.bootstrap],
-        logLevel: kafkajs.logLevel.NOTHING,
-      })
-      const [late, idle] = ['archive', 'idle'].map((groupId) => kafka.consumer({ groupId, maxWaitTimeInMs: 500 }))
-      await application.withTraffic(2, async () => {
-        await until('an order has passed', () => /topic emails/.test(broker.log()))
-        await late.subscribe({ topic: 'emails' })
-        await Promise.all([late, idle].map((consumer) => consumer.run({ eachMessage: async () => {} })))
-        const startMs = Date.now()
-        await until(broker.log, () => /\[missed-records\] Group archive/.test(broker.log()))
-        note(`the finding took ${Date.now() - startMs} ms`)
-        await until(broker.log, () => /idle: client late joined, .* It subscribes to no topic/.test(broker.log()))
-      })
-      await Promise.all([late.disconnect(), idle.disconnect(), application.stop()])
-      await broker.stop()
-    },
-    SLOW,
-  )
+  scenario('usual size: the terminal tells of skipped records, and of a member without a topic', async ({ note }) => {
+    const { broker, application } = await running()
+    const kafka = new kafkajs.Kafka({
+      clientId: 'late',
+      brokers: [broker.bootstrap],
+      logLevel: kafkajs.logLevel.NOTHING,
+    })
+    const [late, idle] = ['archive', 'idle'].map((groupId) => kafka.consumer({ groupId, maxWaitTimeInMs: 500 }))
+    await application.withTraffic(2, async () => {
+      await until('an order has passed', () => /topic emails/.test(broker.log()))
+      await late.subscribe({ topic: 'emails' })
+      await Promise.all([late, idle].map((consumer) => consumer.run({ eachMessage: async () => {} })))
+      const startMs = Date.now()
+      await until(broker.log, () => /\[missed-records\] Group archive/.test(broker.log()))
+      note(`the finding took ${Date.now() - startMs} ms`)
+      await until(broker.log, () => /idle: client late joined, .* It subscribes to no topic/.test(broker.log()))
+    })
+    await Promise.all([late.disconnect(), idle.disconnect(), application.stop()])
+    await broker.stop()
+  })
 }

@@ -21,7 +21,7 @@ let uniqueNames = 0
 export class Skip extends Error {}
 
 export function scenario(name, body, options = {}) {
-  scenarios.push({ name, body, deadlineMs: options.deadlineMs ?? DEFAULT_DEADLINE_MS })
+  scenarios.push({ name, body, deadlineMs: options.deadlineMs })
 }
 
 /** Returns a name that no earlier run has used, so that a suite can be repeated against the same broker. */
@@ -72,9 +72,12 @@ function describe(error) {
 
 /**
  * Starts a broker and runs the declared scenarios. With `ownNodes` no broker is started, since the scenarios start
- * their own nodes.
+ * their own nodes. `deadlineMs` holds for the scenarios that state none.
  */
-export async function run(suite, { brokerConfig = {}, scramUsers = [], ownNodes = false } = {}) {
+export async function run(
+  suite,
+  { brokerConfig = {}, scramUsers = [], ownNodes = false, deadlineMs: usualMs = DEFAULT_DEADLINE_MS } = {},
+) {
   const wanted = process.argv.slice(2)
   const selected = scenarios.filter(({ name }) => !wanted.length || wanted.some((part) => name.includes(part)))
   assert(selected.length > 0, 'no scenario selected')
@@ -87,7 +90,7 @@ export async function run(suite, { brokerConfig = {}, scramUsers = [], ownNodes 
   console.log('TAP version 14')
   if (broker) console.log(`# ${suite} against ${broker.external ? 'the broker at ' : ''}${broker.bootstrap}`)
   console.log(`1..${selected.length}`)
-  for (const [index, { name, body, deadlineMs }] of selected.entries()) {
+  for (const [index, { name, body, deadlineMs = usualMs }] of selected.entries()) {
     const started = Date.now()
     const label = `${index + 1} - ${suite}: ${name}`
     const notes = []

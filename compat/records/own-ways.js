@@ -62,7 +62,7 @@ const inChromium = {
       if (value === 'null') await named('tombstone').check()
       else await named('value').fill(value)
       await tab.page.locator('dialog button[type=submit]').click()
-      await tab.sees(`Written to ${topic}, partition 0, offset ${offset}.`)
+      await tab.isTold(`Written to ${topic}, partition 0, offset ${offset}.`)
     }
   },
   async read({ tab, broker }, topic, kind) {

@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useBrief } from './brief.ts'
 
 const SHOWN_MS = 6000
 
@@ -14,12 +14,8 @@ export const toast = (text: string): void => show({ text, isError: false })
 export const toastError = (error: unknown): void => show({ text: (error as Error).message, isError: true })
 
 export function Toasts() {
-  const [current, setCurrent] = useState<Toast | undefined>(undefined)
+  const [current, setCurrent] = useBrief<Toast>(SHOWN_MS)
   show = setCurrent
-  useEffect(() => {
-    const timer = current && setTimeout(() => setCurrent(undefined), SHOWN_MS)
-    return () => clearTimeout(timer)
-  }, [current])
   return (
     <div class="toasts" role="status">
       {current && <p class={current.isError ? 'bad' : ''}>{current.text}</p>}

@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useBrief } from '../parts/brief.ts'
 
 const SHOWN_MS = 2000
 
@@ -23,11 +23,7 @@ async function copy(text: string): Promise<void> {
  * is not used, because the button may be in a dialog that would cover the notification.
  */
 export function Copy({ what, text, isCut = false }: { what: string; text: string; isCut?: boolean }) {
-  const [result, setResult] = useState<string | undefined>(undefined)
-  useEffect(() => {
-    const timer = result === undefined ? undefined : setTimeout(() => setResult(undefined), SHOWN_MS)
-    return () => clearTimeout(timer)
-  }, [result])
+  const [result, setResult] = useBrief<string>(SHOWN_MS)
   const run = () =>
     copy(text).then(
       () => setResult(isCut ? 'Copied the beginning' : 'Copied'),
