@@ -224,19 +224,30 @@ export class TieredReplica {
   }
 
   async #copy(): Promise<void> {
-    const { uploads, uploadRate } = this.#limits
     const { log, replicas } = this.#partition
     if (!log.isTiered) return
     await this.#context.metadata.prepareFor(log, replicas.length)
-    await inQueue(uploads, () => this.storeCheck.run(this.#partition))
-    await resume(this.#context, this.#partition, false)
-    abortLostTransactions(this.#context, this.#partition)
+    await this.#compare()
     // Each segment queues anew, so that the backlog of one partition does not hold up the others.
     while (this.#copier.due().length > 0) {
       await this.noteStart()
-      await inQueue(uploads, () => this.#copier.copyNext(uploadRate))
-      this.#jobs.copy.succeeded()
+      if (await inQueue(this.#limits.uploads, () => this.#copyNext())) this.#jobs.copy.succeeded()
+      else await this.#compare()
     }
+  }
+
+  async #compare(): Promise<void> {
+    await inQueue(this.#limits.uploads, () => this.storeCheck.run(this.#partition))
+    await resume(this.#context, this.#partition, false)
+    abortLostTransactions(this.#context, this.#partition)
+  }
+
+  /** Returns false if the store must first be compared again, as after a take-over. */
+  async #copyNext(): Promise<boolean> {
+    await this.#context.ownership.ensure()
+    if (!this.storeCheck.allowsUploads) return false
+    await this.#copier.copyNext(this.#limits.uploadRate)
+    return true
   }
 
   async #delete(): Promise<void> {

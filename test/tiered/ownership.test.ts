@@ -7,13 +7,8 @@ import { otherOwners } from '../../src/tiered/owner/claims.ts'
 import { notedClaims } from '../../src/tiered/owner/notes.ts'
 import { Ownership } from '../../src/tiered/owner/ownership.ts'
 import { LocalLayout } from '../../src/tiered/store/local-layout.ts'
-import { numbered, type TieredTopic, tiered } from './harness.ts'
-
-/** Leaves the store as another copy of the cluster does by its next claim. */
-function claimAsRival({ bucket }: TieredTopic): void {
-  const key = [...bucket.objects.keys()].find((name) => name.startsWith('odradek/owners/'))!
-  bucket.objects.set(key.replace(/\/\d{12}-\w+/, `/000000009999-${'a'.repeat(32)}`), bucket.objects.get(key)!)
-}
+import { numbered, tiered } from './harness.ts'
+import { claimAsRival, storeAsRival } from './rival.ts'
 
 t.test('a cluster that finds the claim of another copy changes nothing in the store until it takes over', async (t) => {
   const topic = await tiered(t)
@@ -149,11 +144,7 @@ t.test('a damaged segment that the metadata does not list holds up no upload', a
   const topic = await tiered(t, { topic: { 'local.retention.bytes': '-2' } })
   await topic.write(numbered(0, 4))
   await topic.rounds(5)
-  const store = new LocalLayout(topic.bucket.open(undefined as never))
-  const segment = { ...(await store.describe((await store.list(topic.log))[0]!)), segmentId: 'A'.repeat(22) }
-  const none = Buffer.alloc(0)
-  const indexes = { offset: none, timestamp: none, producerSnapshot: none, leaderEpoch: none, transaction: none }
-  await store.upload(segment, [Buffer.alloc(segment.sizeBytes)], indexes)
+  await storeAsRival(topic, { startOffset: 0, endOffset: 2 }, Buffer.alloc(200))
   await topic.restart('stop')
   await topic.write(numbered(4, 10))
   await topic.rounds(5)

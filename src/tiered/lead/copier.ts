@@ -42,8 +42,8 @@ export class Copier {
     return due
   }
 
+  /** The caller has just ensured that this cluster owns the store. */
   async copyNext(rate: ByteRate): Promise<void> {
-    await this.#context.ownership.ensure()
     const [next] = this.due()
     if (next === undefined) return
     const { topic, leaderEpoch } = this.#partition

@@ -1,15 +1,16 @@
 import { SEGMENT_STATE } from '../../../protocol/tiered/index.ts'
 import { clusterCommands } from '../../base/advice.ts'
+import { ObjectStoreError } from '../../base/object-store.ts'
 import type { Log } from '../../log/log.ts'
 import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { TieringContext } from '../context.ts'
-import { isLoss, unavailable } from '../failures.ts'
+import { isLoss, unavailable, unlessLost } from '../failures.ts'
 import type { RemoteSegment } from '../metadata/catalog.ts'
 import { belongsTo, fillsGap } from '../metadata/lineage.ts'
 import { isRehearsal } from '../owner/notes.ts'
-import { type ListedSegment, MANIFEST, problemOfListed } from '../store/segment-store.ts'
-import { contestedOffset, differsAt, isOfComingEpoch } from './clash.ts'
+import { baseName, type ListedSegment, MANIFEST, problemOfListed } from '../store/segment-store.ts'
+import { contestedOffset, differsAt, differsFromListed, isOfComingEpoch } from './clash.ts'
 
 /** Compares what the store has of a partition with the metadata, before its leader uploads. */
 export class StoreCheck {
@@ -20,10 +21,19 @@ export class StoreCheck {
   readonly #context: TieringContext
   /** The ids of the segments that have other records than the log. Each is downloaded once. */
   readonly #differing = new Set<string>()
+  /** The same for those that have other records than a listed segment. */
+  readonly #rivals = new Set<string>()
   #hasPassed = false
+  /** The term of the ownership in which the store last had nothing that clashes with the log. */
+  #clearedTerm: number | undefined
 
   constructor(context: TieringContext) {
     this.#context = context
+  }
+
+  /** Holds as of the last check of the ownership. */
+  get allowsUploads(): boolean {
+    return this.#clearedTerm === this.#context.ownership.term
   }
 
   /** Has the next `run` look again. */
@@ -34,10 +44,12 @@ export class StoreCheck {
   /** Lists the segments again whose records the metadata has lost. Throws if the store is another one. */
   async run(partition: Partition): Promise<void> {
     // The store of a rehearsal goes on with the records of its owner.
-    if (this.#hasPassed || isRehearsal(this.#context.cluster.image())) return
+    if ((this.#hasPassed && this.allowsUploads) || isRehearsal(this.#context.cluster.image())) return
     const { log } = partition
-    const { store, metadata, ownership, logger } = this.#context
+    const { store, metadata, ownership } = this.#context
     const isOwner = await ownership.isOwner()
+    if (!isOwner && this.#hasPassed) return
+    const { term } = ownership
     const stored = await store.list(log)
     // In this order, a segment that is being deleted is either still in the catalog, or has lost its manifest.
     const catalog = await metadata.current(log)
@@ -52,9 +64,17 @@ export class StoreCheck {
       this.foreignEnd = (last?.endOffset ?? -1) + 1
       return
     }
-    const found = await this.#described(unlisted)
-    await this.#ensureNoClash(partition, found)
+    const described = await this.#described(unlisted)
+    await this.#ensureNoClash(partition, described)
     this.foreignEnd = 0
+    // A leader that takes the store back lists nothing: a transaction of these segments may still be open in its log.
+    if (!this.#hasPassed) await this.#listAgain(log, described, stored)
+    this.#clearedTerm = term
+  }
+
+  async #listAgain(log: Log, described: readonly RemoteSegment[], stored: readonly ListedSegment[]): Promise<void> {
+    const { metadata, logger } = this.#context
+    const found = await this.#withoutRivals(log, described)
     await metadata.add(found)
     if (found.length > 0) {
       const fields = { topic: log.topic, partition: log.partition, segments: found.length }
@@ -96,13 +116,34 @@ export class StoreCheck {
     const offset = contestedOffset(segment, log)
     if (offset === undefined) return false
     if (this.#differing.has(segment.segmentId)) return true
-    const differs = await differsAt(this.#context, segment, log, offset).catch((error: unknown) => {
-      if (!isLoss(error)) throw error
-      // A damaged segment fails its verification, so it replaces no local record.
-      return false
-    })
+    // A damaged segment fails its verification, so it replaces no local record.
+    const differs = (await unlessLost(differsAt(this.#context, segment, log, offset))) ?? false
     if (differs) this.#differing.add(segment.segmentId)
     return differs
+  }
+
+  /** Leaves out what readers could get in place of listed records, such as a late upload of a former owner. */
+  async #withoutRivals(log: Log, all: readonly RemoteSegment[]): Promise<RemoteSegment[]> {
+    const kept: RemoteSegment[] = []
+    for (const segment of all) if (!(await this.#isRival(segment, log))) kept.push(segment)
+    return kept
+  }
+
+  async #isRival(segment: RemoteSegment, log: Log): Promise<boolean> {
+    const { metadata, logger } = this.#context
+    if (this.#rivals.has(segment.segmentId)) return true
+    try {
+      if (!(await differsFromListed(this.#context, segment, log, metadata.known(log)))) return false
+    } catch (error) {
+      // It may be the only readable copy.
+      if (error instanceof ObjectStoreError && !error.isPassing) return false
+      throw error
+    }
+    const { topic, partition, startOffset, endOffset, segmentId } = segment
+    const fields = { topic, partition, startOffset, endOffset, segment: baseName(segment) }
+    logger.warn('a segment in tiered storage is not read, since the log has other records at its offsets', fields)
+    this.#rivals.add(segmentId)
+    return true
   }
 
   /** Keeps a mistyped address, or a volume that is not mounted, from splitting a log between two stores. */

@@ -81,8 +81,10 @@ const keyOf = ({ owner, name, topicsCrc }: Claim): string => `${FOLDER}${owner}/
 
 export const checksumOf = (value: unknown): number => crc32c(Buffer.from(JSON.stringify(value))) >>> 0
 
+export const counterOf = (name = ''): number => Number.parseInt(name, 10) || 0
+
 export function nameAfter(names: readonly string[], random: Random, lead = 1): string {
-  const counter = names.reduce((most, name) => Math.max(most, Number.parseInt(name, 10) || 0), 0) + lead
+  const counter = names.reduce((most, name) => Math.max(most, counterOf(name)), 0) + lead
   return `${String(counter).padStart(COUNTER_DIGITS, '0')}-${Buffer.from(randomUuid(random), 'base64url').toString('hex')}`
 }
 

@@ -22,6 +22,8 @@ export const isRehearsalUnderWay = (image: MetadataImage): boolean => notesIn(im
 export const notedClaims = (image: MetadataImage): string[] =>
   [...notesIn(image).keys()].flatMap((key) => (key.startsWith(CLAIM_NOTE) ? key.slice(CLAIM_NOTE.length) : [])).sort()
 
+export const formerIdsIn = (image: MetadataImage): string[] => notesIn(image).get(FORMER_IDS_NOTE)?.split(',') ?? []
+
 export const clusterIdsOf = ({ id, image }: TieringPorts['cluster']): string[] => [
-  ...new Set([id, ...(notesIn(image()).get(FORMER_IDS_NOTE)?.split(',') ?? [])]),
+  ...new Set([id, ...formerIdsIn(image())]),
 ]

@@ -14,6 +14,7 @@ import {
   type ClaimedState,
   type ClaimedTopic,
   checksumOf,
+  counterOf,
   deleteClaim,
   listClaims,
   MAX_GONE,
@@ -41,6 +42,8 @@ const TAKE_OVER = `if this cluster replaces that one, run "${clusterCommands().t
  */
 export class Ownership {
   problem: StoreProblem | undefined
+  /** Grows whenever a check finds that another copy may have changed the store. */
+  term = 0
   readonly #ports: TieringPorts
   readonly #metadata: MetadataTopic
   #checking: Promise<void> | undefined
@@ -135,6 +138,7 @@ export class Ownership {
         note('restoring', `the restore from ${store.name} is not complete; if it has ended, start with --restore again`)
       else if (rival !== undefined) note('foreign', `${rival}; ${TAKE_OVER}`)
       else this.problem = undefined
+      if (rival !== undefined) this.term++
       this.#checked = isRestoring ? undefined : checked
     } catch (error) {
       if (isFailure(error) && this.problem?.kind !== 'foreign')
@@ -204,6 +208,8 @@ export class Ownership {
     for (let unknown: string | undefined; ; ) {
       const claims = await listClaims(store.objects, owner)
       const name = claims.at(-1)?.name
+      // The store may have been taken over, and taken back through another broker, since the last check.
+      if (this.#newest && counterOf(name) - counterOf(this.#newest.name) >= TAKE_OVER_LEAD) this.term++
       if (this.#newest === undefined || this.#newest.name !== name) this.#newest = { name, ageMs: stopwatch(clock) }
       if (name === undefined || notesIn(cluster.image()).has(CLAIM_NOTE + name)) return claims
       if (name === unknown) return undefined
