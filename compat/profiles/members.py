@@ -55,6 +55,8 @@ class Member:
         patience = {"api_version_auto_timeout_ms": 30_000} if self.protocol else {}
         consumer = kafka.KafkaConsumer(self.name, **self.python_options(), **patience)
         if self.mode == "once":
+            # Version 3 never asks for its topic if it subscribes while a Metadata request is under way, and has no group.
+            consumer.partitions_for_topic(self.name)
             self.say("waits")
             for records in consumer.poll(ONCE_SECONDS * 1000).values():
                 self.handle(records[0].value)

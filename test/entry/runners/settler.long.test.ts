@@ -79,7 +79,9 @@ t.test('start() replaces a service after a crash that the test expects', async (
 })
 
 t.test('the test after the loss of a node finds its service ready, also if the node was back before', async (t) => {
-  const { billing, consumers } = billingWith()
+  // The default of kafkajs. With our 10 ms, a slow start of the node outlasts the consumer's retries. It then joins as a
+  // new member, and waits 30 s for the session of the old one.
+  const { billing, consumers } = billingWith(undefined, { retry: { initialRetryTime: 300 } })
   const options = { services: { billing }, waitTimeoutMs: 60_000 }
   const { run, fixture } = await openFixture(t, options, { name: 'cluster', start: startCluster })
   const cluster = fixture.running as RunningCluster

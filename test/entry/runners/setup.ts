@@ -1,4 +1,4 @@
-import type { ConsumerRunConfig } from 'kafkajs'
+import type { ConsumerRunConfig, RetryOptions } from 'kafkajs'
 import type { Test } from 'tap'
 import { Fixture, type Options, type Starter } from '../../../src/entry/runners/fixture.ts'
 import { type Running, type ServiceControls, startBroker } from '../../../src/index.ts'
@@ -23,11 +23,17 @@ export const MAILER = {
 }
 
 /** Returns a service that copies each order to invoices, after `handle`. */
-export function billingWith(handle: (value: string) => unknown = () => {}, config: ConsumerRunConfig = {}) {
+export function billingWith(
+  handle: (value: string) => unknown = () => {},
+  { retry, ...config }: ConsumerRunConfig & { retry?: RetryOptions } = {},
+) {
   const consumers: ReturnType<ReturnType<typeof clientOf>['consumer']>[] = []
   const billing = async (broker: Running) => {
     const kafka = clientOf(broker, 'billing')
-    const [consumer, producer] = [kafka.consumer({ groupId: 'billing', ...QUICK }), kafka.producer()]
+    const [consumer, producer] = [
+      kafka.consumer({ groupId: 'billing', ...QUICK, ...(retry && { retry }) }),
+      kafka.producer(),
+    ]
     consumers.push(consumer)
     await Promise.all([producer.connect(), consumer.subscribe({ topic: 'orders' })])
     await consumer.run({
