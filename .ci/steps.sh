@@ -99,7 +99,7 @@ finish() {
   for file in "$log"/compat-* "$log"/soak-* "$log"/test* "$log"/sim*; do
     [ -f "$file" ] || continue
     echo "--- $(basename "$file")"
-    grep -aE '^not ok|^# \{ (total|pass|fail|skip)|^# (pass|fail|skip)|passed, [0-9]+ failed|seeds, [0-9]+ violations|VIOLATION|^step by step|^(Asserts|Suites|# time)' "$file" | tail -20
+    grep -aE '^not ok|^NOT OK|^# \{ (total|pass|fail|skip)|^# (pass|fail|skip)|passed, [0-9]+ failed|seeds, [0-9]+ violations|VIOLATION|^step by step|^(Asserts|Suites|# time)' "$file" | tail -20
   done
   if [ -e "$log/failed" ]; then
     echo "FAILED after $SECONDS s: $(xargs <"$log/failed")"

@@ -6,6 +6,7 @@ import './whole-lists.js'
 import { t } from './untracked-tap.js'
 
 const CLEAN_UP_MS = 10_000
+const LEAK_MS = 60_000
 
 // Node would pass it on to each program that a test starts. This process has begun to record.
 delete process.env.NODE_V8_COVERAGE
@@ -35,3 +36,9 @@ for (const file of JSON.parse(process.env.TEST_FILES)) {
   setTimeout(() => process.exit(1), CLEAN_UP_MS).unref()
   break
 }
+
+// This fires only if something keeps the process alive after its last test.
+setTimeout(() => {
+  const handles = process.report.getReport().libuv.filter((one) => one.is_active && one.is_referenced)
+  console.error(`still open after the last test: ${process.getActiveResourcesInfo()} ${JSON.stringify(handles)}`)
+}, LEAK_MS).unref()

@@ -112,8 +112,8 @@ export class KafkaJsGroup {
 
   async start(): Promise<void> {
     const { CRASH } = this.#consumer.events
-    this.#consumer.on(CRASH, ({ payload: { error } }) => {
-      this.errors.push(`crashed: ${error.message}`)
+    this.#consumer.on(CRASH, ({ payload: { error, restart } }) => {
+      this.errors.push(`crashed: ${error.message}${restart ? '' : ' (for good)'}`)
     })
     await this.#consumer.connect()
     await this.#consumer.subscribe({ topics: this.#topics, fromBeginning: true })

@@ -69,7 +69,10 @@ export class Application {
     const { stored } = this.#ledger
     await checks.run(`the group read all ${stored} records`, async () => {
       const read = async () => new Set(this.#groups.flatMap(({ seen }) => [...seen])).size
-      await until(WITHIN_MS, 'it did not', read, (size) => size === stored, 500)
+      await until(WITHIN_MS, 'it did not', read, (size) => size === stored, 500).catch((error: Error) => {
+        error.message += `; its errors: ${JSON.stringify(this.#groups.at(-1)!.errors.slice(-5))}`
+        throw error
+      })
     })
     await this.#stopConsumers()
   }
