@@ -1,5 +1,6 @@
 // The program of a test process: runs the files in TEST_FILES one after another, and reports the end of each.
 import { once } from 'node:events'
+import './final-disconnect.js'
 import './poison-buffers.js'
 import './seed-properties.js'
 import './whole-lists.js'

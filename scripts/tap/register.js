@@ -11,6 +11,7 @@ if (isMainThread && /\.test\.[jt]s$/.test(process.argv[1])) {
   const { status } = spawnSync(process.execPath, [build, '--no-types'], { env, stdio: 'inherit' })
   if (status !== 0) process.exit(1)
   register('./resolve.js', import.meta.url)
+  await import('../final-disconnect.js')
   await import('../poison-buffers.js')
   await import('../seed-properties.js')
   await import('../whole-lists.js')

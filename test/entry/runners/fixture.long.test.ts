@@ -9,7 +9,7 @@ import { until } from '../../until.ts'
 type Body = (broker: RunningBroker, services: Record<string, ServiceControls>) => unknown
 
 /** Opens a fixture with the service billing, whose handler fails as the value of an order says. */
-async function open(t: Test, options: Options = {}) {
+async function open(t: Test, { retries = 20, ...options }: Options & { retries?: number } = {}) {
   t.capture(process.stderr, 'write', () => true)
   const log: string[] = []
   let hasFailedOnce = false
@@ -20,7 +20,7 @@ async function open(t: Test, options: Options = {}) {
       kafka.consumer({
         groupId: 'billing',
         ...QUICK,
-        retry: { initialRetryTime: 200, retries: 20, maxRetryTime: 400 },
+        retry: { initialRetryTime: 200, retries, maxRetryTime: 400 },
       }),
       kafka.producer(),
     ]
@@ -90,7 +90,8 @@ for (const [order, report] of [
 }
 
 t.test('a wait for a handler that retries fails before the limit of its test, and the next test passes', async (t) => {
-  const { run, nextPasses } = await open(t)
+  // 20 retries would end just when the fixture stops the service, and kafkajs cannot be stopped during its restart.
+  const { run, nextPasses } = await open(t, { retries: 1000 })
   const verdict = await run((broker) => broker.produce('orders', ['retries']).then(() => broker.waitForIdle()), 2000)
   t.match(verdict, { error: { message: /near the time limit of the test/ }, report: /Likely cause:\n.*group billing/ })
   await nextPasses()
