@@ -31,7 +31,7 @@ async function relay(address: HostPort, target: HostPort, seen: Buffer[][]) {
       const chunks: Buffer[] = []
       seen.push(chunks)
       from.on('data', (chunk: Buffer) => chunks.push(chunk)).on('error', () => to.destroy())
-      from.on('close', () => to.end()).pipe(to)
+      from.on('close', () => to.destroySoon()).pipe(to)
     }
   })
   await once(server.listen(address), 'listening')

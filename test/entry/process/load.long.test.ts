@@ -19,7 +19,7 @@ import {
 } from '../../tools/dump/setup.ts'
 import { until } from '../../until.ts'
 
-const CONTROLLER = '127.0.0.1:21393'
+const CONTROLLER = `127.0.0.1:${await freePortRow(1)}`
 const SETTINGS = {
   'controller.quorum.voters': `1@${CONTROLLER}`,
   'controller.listener.names': 'CONTROLLER',

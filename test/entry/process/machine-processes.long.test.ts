@@ -7,9 +7,10 @@ import { machineNodes } from '../../../src/node/config/machine-nodes.ts'
 import type { Cluster, Found } from '../../../src/tools/console/answers.ts'
 import { Wire } from '../../api/harness.ts'
 import { Program, ready, run } from '../../node/broker-process.ts'
+import { freePortRow } from '../../ports.ts'
 import { routesAt } from '../../tools/console/routes.ts'
 
-const CONTROLLER = '127.0.0.1:21293'
+const CONTROLLER = `127.0.0.1:${await freePortRow(1)}`
 const SETTINGS = {
   'controller.quorum.voters': `1@${CONTROLLER}`,
   'controller.listener.names': 'CONTROLLER',
