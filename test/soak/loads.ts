@@ -102,6 +102,7 @@ export class KafkaJsGroup {
   readonly seen: Set<string> = new Set()
   readonly #consumer: Consumer
   readonly #topics: string[]
+  #isStopped = false
 
   constructor(brokers: string[], groupId: string, topics: string[], { patient, access }: ClientOptions = {}) {
     const retry = patient ? { retry: PATIENT } : {}
@@ -114,18 +115,25 @@ export class KafkaJsGroup {
     const { CRASH } = this.#consumer.events
     this.#consumer.on(CRASH, ({ payload: { error, restart } }) => {
       this.errors.push(`crashed: ${error.message}${restart ? '' : ' (for good)'}`)
+      // kafkajs gives up if its last broker goes while it looks for the coordinator, also on Apache Kafka.
+      if (!restart && error.name === 'KafkaJSGroupCoordinatorNotFound' && !this.#isStopped) return this.#run()
     })
     await this.#consumer.connect()
     await this.#consumer.subscribe({ topics: this.#topics, fromBeginning: true })
-    await this.#consumer.run({
+    await this.#run()
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    await this.#consumer.disconnect()
+  }
+
+  #run(): Promise<void> {
+    return this.#consumer.run({
       eachMessage: async ({ topic, partition, message }) => {
         this.seen.add(`${topic}/${partition}/${message.offset}`)
       },
     })
-  }
-
-  async stop(): Promise<void> {
-    await this.#consumer.disconnect()
   }
 }
 
