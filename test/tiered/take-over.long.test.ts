@@ -275,7 +275,68 @@ t.test('a segment that arrives after the same offsets have left the disk', async
     await topic.rounds(10)
     t.same(await topic.read(), numbered(0, 16))
   })
+  await t.test('brings back a record that was given up before its upload', async (t) => {
+    const topic = await filled(t)
+    const bytes = await ownRecord(topic)
+    damageOnDisk(topic, 70)
+    await topic.write(numbered(10, 16))
+    await topic.rounds(10)
+    await topic.cluster.outcome(acceptLoss(topic.log))
+    await topic.offloaded()
+    await storeAsRival(topic, NINTH, bytes)
+    await topic.restart('stop')
+    await topic.rounds(10)
+    t.same(await topic.read(), numbered(0, 16))
+  })
 })
+
+/** Damages offset 11 on the disk. `store` adds the offsets 9 to 11 of another copy, which differ from `otherFrom` on. */
+async function damagedAtEnd(t: Test, otherFrom: number) {
+  const topic = await filled(t)
+  await topic.write(numbered(10, 12))
+  const stored: Buffer[] = []
+  for (const offset of [9, 10, 11]) stored.push(await (offset < otherFrom ? ownRecord : otherRecord)(topic, offset))
+  damageOnDisk(topic, -2)
+  await topic.write(numbered(12, 16))
+  await topic.rounds(10)
+  return {
+    topic,
+    giveUp: () => topic.cluster.outcome(acceptLoss(topic.log)),
+    store: () => storeAsRival(topic, { startOffset: 9, endOffset: 11 }, Buffer.concat(stored)),
+  }
+}
+
+for (const [title, otherFrom, remoteSegments] of [
+  ['is listed if it has the same records before that', 12, 6],
+  ['is not listed if it has others before that', 10, 5],
+] as const) {
+  t.test(`a late segment that ends in a record that was given up on the disk ${title}`, async (t) => {
+    const { topic, giveUp, store } = await damagedAtEnd(t, otherFrom)
+    await giveUp()
+    await topic.offloaded()
+    await store()
+    await topic.restart('stop')
+    await topic.rounds(10)
+    t.has(topic.tiering.status()[0], { lastError: undefined, remoteSegments })
+  })
+}
+
+t.test(
+  'a take-over that cannot compare a record that was given up waits until that segment is moved away',
+  async (t) => {
+    const { topic, giveUp, store } = await damagedAtEnd(t, 11)
+    claimAsRival(topic)
+    await topic.rounds(10)
+    await store()
+    await giveUp()
+    await takeOver(topic)
+    await topic.rounds(10)
+    t.match(lastError(topic), CLASH)
+    removeAll(topic, /\/0{19}9-/)
+    await topic.offloaded()
+    t.same([lastError(topic), await topic.read()], [undefined, [...numbered(0, 11), ...numbered(12, 16)]])
+  },
+)
 
 t.test('a segment that arrives after a restore with a dump fills what both lacked', async (t) => {
   const topic = await tiered(t)

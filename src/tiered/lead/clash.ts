@@ -66,18 +66,23 @@ export async function differsFromListed(
   // The log may need its other records.
   if (endOffset >= log.logEndOffset || fillsGap(segment, catalog, log)) return false
   const from = Math.max(startOffset, log.logStartOffset)
-  const offset = lastOfSameEpoch(segment, log)
-  if (offset < from || offset >= log.localLogStartOffset) return false
-  const listed = pieceAt(catalog, log.epochs.entries, offset)?.segment
-  if (listed === undefined) return false
-  const both = await Promise.all([listed, segment].map((one) => storedBatchFrom(ports, one, offset)))
-  // One of the two may lack records that were given up, or have a marker in their place.
-  const isOriginal = (batch: StoredBatch | undefined) =>
-    batch !== undefined && batch.baseOffset <= offset && batch.partitionLeaderEpoch !== NO_LEADER_EPOCH
-  return both.every(isOriginal) && both[0]!.crc !== both[1]!.crc
+  for (let offset = lastOfSameEpoch(segment, log); offset >= from && offset < log.localLogStartOffset; ) {
+    const listed = pieceAt(catalog, log.epochs.entries, offset)?.segment
+    if (listed === undefined) return false
+    const both = await Promise.all([listed, segment].map((one) => storedBatchFrom(ports, one, offset)))
+    // One of the two may lack records that were given up, or have a marker in their place.
+    const isOfLog = (batch: StoredBatch | undefined): batch is StoredBatch =>
+      batch !== undefined && batch.baseOffset <= offset && batch.partitionLeaderEpoch !== NO_LEADER_EPOCH
+    if (!both.every(isOfLog)) return false
+    const filler = both.find((batch) => batch.isFiller)
+    if (filler === undefined) return both[0]!.crc !== both[1]!.crc
+    // These records were given up before the upload, so the batch before them decides.
+    offset = filler.baseOffset - 1
+  }
+  return false
 }
 
-type StoredBatch = Pick<BatchView, 'baseOffset' | 'partitionLeaderEpoch' | 'crc'>
+type StoredBatch = Pick<BatchView, 'baseOffset' | 'partitionLeaderEpoch' | 'crc'> & { readonly isFiller: boolean }
 
 async function storedBatchFrom(
   ports: TieringPorts,
@@ -91,6 +96,7 @@ async function storedBatchFrom(
       baseOffset: batch.baseOffset,
       partitionLeaderEpoch: batch.partitionLeaderEpoch,
       crc: batch.crc,
+      isFiller: isFiller(batch),
     }
     release(bytes)
     if (found !== undefined) return found
