@@ -53,6 +53,7 @@ async function killAround(run: SoakRun, nodes: Nodes, checks: Checks, minutes: n
 
   const kills = await killUntil(performance.now() + minutes * 60_000, run, nodes, client)
   await client.waitForIsr(null)
+  group.expectFullStop()
   await Promise.all(nodes.all.map((node) => node.kill()))
   await Promise.all(nodes.all.map((node) => node.start()))
   await client.waitForIsr(null)

@@ -102,7 +102,7 @@ export class KafkaJsGroup {
   readonly seen: Set<string> = new Set()
   readonly #consumer: Consumer
   readonly #topics: string[]
-  #isStopped = false
+  #mayRunAgain = false
 
   constructor(brokers: string[], groupId: string, topics: string[], { patient, access }: ClientOptions = {}) {
     const retry = patient ? { retry: PATIENT } : {}
@@ -115,16 +115,25 @@ export class KafkaJsGroup {
     const { CRASH } = this.#consumer.events
     this.#consumer.on(CRASH, ({ payload: { error, restart } }) => {
       this.errors.push(`crashed: ${error.message}${restart ? '' : ' (for good)'}`)
-      // kafkajs gives up if its last broker goes while it looks for the coordinator, also on Apache Kafka.
-      if (!restart && error.name === 'KafkaJSGroupCoordinatorNotFound' && !this.#isStopped) return this.#run()
+      if (error.name !== 'KafkaJSGroupCoordinatorNotFound' || restart || !this.#mayRunAgain) return
+      this.#mayRunAgain = false
+      void this.#run()
     })
     await this.#consumer.connect()
     await this.#consumer.subscribe({ topics: this.#topics, fromBeginning: true })
     await this.#run()
   }
 
+  /**
+   * kafkajs gives up if its last broker goes while it looks for the coordinator, also on Apache Kafka. It reports a wrong
+   * answer to FindCoordinator alike, so the group runs again only after this call, and once.
+   */
+  expectFullStop(): void {
+    this.#mayRunAgain = true
+  }
+
   async stop(): Promise<void> {
-    this.#isStopped = true
+    this.#mayRunAgain = false
     await this.#consumer.disconnect()
   }
 

@@ -48,6 +48,10 @@ export class Application {
     await this.start(servers)
   }
 
+  expectFullStop(): void {
+    this.#groups.at(-1)!.expectFullStop()
+  }
+
   /** Waits until each partition has acknowledged a record that is sent after this call. */
   async writes(): Promise<void> {
     const indexes = Array.from({ length: PARTITIONS }, (_, index) => index)

@@ -112,6 +112,7 @@ async function failInTurn(site: Site, application: Application): Promise<void> {
     await application.writes()
     await node.start()
   }
+  application.expectFullStop()
   await Promise.all(nodes.map((node) => node.stop()))
   await Promise.all(nodes.map((node) => node.start()))
   await application.writes()
