@@ -239,6 +239,11 @@ t.test('a segment that arrives after the same offsets have left the disk', async
   await t.test('is not listed if it has other records', async (t) => {
     t.has((await restartedBeside(t, otherRecord)).tiering.status()[0], { lastError: undefined, remoteSegments: 5 })
   })
+  await t.test('hides no record that the other copy has given up', async (t) => {
+    await restartedBeside(t, ({ cluster }) =>
+      buildBatch({ baseOffset: 9, lastOffsetDelta: 0, leaderEpoch: cluster.partition().leaderEpoch, records: [] }),
+    )
+  })
   await t.test('is listed if it has the same records', async (t) => {
     t.has((await restartedBeside(t, ownRecord)).tiering.status()[0], { lastError: undefined, remoteSegments: 6 })
   })

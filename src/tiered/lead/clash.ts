@@ -69,15 +69,14 @@ export async function differsFromListed(
   for (let offset = lastOfSameEpoch(segment, log); offset >= from && offset < log.localLogStartOffset; ) {
     const listed = pieceAt(catalog, log.epochs.entries, offset)?.segment
     if (listed === undefined) return false
-    const both = await Promise.all([listed, segment].map((one) => storedBatchFrom(ports, one, offset)))
+    const [ours, theirs] = await Promise.all([listed, segment].map((one) => storedBatchFrom(ports, one, offset)))
     // One of the two may lack records that were given up, or have a marker in their place.
     const isOfLog = (batch: StoredBatch | undefined): batch is StoredBatch =>
       batch !== undefined && batch.baseOffset <= offset && batch.partitionLeaderEpoch !== NO_LEADER_EPOCH
-    if (!both.every(isOfLog)) return false
-    const filler = both.find((batch) => batch.isFiller)
-    if (filler === undefined) return both[0]!.crc !== both[1]!.crc
+    if (!isOfLog(ours) || !isOfLog(theirs)) return false
+    if (!ours.isFiller) return ours.crc !== theirs.crc
     // These records were given up before the upload, so the batch before them decides.
-    offset = filler.baseOffset - 1
+    offset = ours.baseOffset - 1
   }
   return false
 }
