@@ -4,6 +4,7 @@ import './final-disconnect.js'
 import './poison-buffers.js'
 import './seed-properties.js'
 import './whole-lists.js'
+import { tearDownFirst } from './teardown-first.js'
 import { t } from './untracked-tap.js'
 
 const CLEAN_UP_MS = 10_000
@@ -19,6 +20,7 @@ function abort(error) {
 
 // Rejections that nothing handles arrive here too.
 process.on('uncaughtException', abort)
+tearDownFirst(t)
 
 for (const file of JSON.parse(process.env.TEST_FILES)) {
   const before = process.cpuUsage()

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { register } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { isMainThread } from 'node:worker_threads'
+import { tearDownFirst } from '../teardown-first.js'
 
 // Threads and forked programs inherit this preload.
 if (isMainThread && /\.test\.[jt]s$/.test(process.argv[1])) {
@@ -15,4 +16,5 @@ if (isMainThread && /\.test\.[jt]s$/.test(process.argv[1])) {
   await import('../poison-buffers.js')
   await import('../seed-properties.js')
   await import('../whole-lists.js')
+  tearDownFirst((await import('tap')).default)
 }
