@@ -14,6 +14,7 @@ export const ON_FIRST = 'on-first'
 export const ON_EACH = 'on-each'
 const USER = 'shop'
 const WITHIN_MS = 60_000
+const DEBUG_LINE = '%7|'
 /** A crowded machine needs longer for hundreds of topics than one request may take. */
 const TOPICS_AT_ONCE = 50
 /** kafkajs gives up sooner by default than an event lasts, or than a crowded machine needs for a handshake. */
@@ -30,6 +31,8 @@ async function textAt(url) {
 export class Application {
   harms = { errors: [], 'lost records': [], 'surplus records': [], 'strangers let in': [] }
   outageMs = 0
+  /** librdkafka's lines about batches that it has reported as delivered only because a later one was. */
+  implicitAcks = []
   /** The groups with an acknowledged commit. */
   groups = []
   /** For each topic, how often each "KEY BYTES" must be read. Others may be there once. */
@@ -106,8 +109,10 @@ export class Application {
     this.#ends.push(() => program.kill())
     Readable.from(input).pipe(program.child.stdin)
     const { code, signal } = await program.exited
+    const lines = program.stderr.trim().split('\n')
+    this.implicitAcks.push(...lines.filter((line) => line.includes('|IMPLICITACK|')))
     if (code === 0) return program.stdout
-    const message = program.stderr.trim().split('\n').at(-1) || `ended with ${code ?? signal}`
+    const message = lines.findLast((line) => !line.startsWith(DEBUG_LINE)) || `ended with ${code ?? signal}`
     throw Object.assign(new Error(message), { exitCode: code })
   }
 
@@ -242,7 +247,7 @@ export class Application {
     const value = Buffer.from(`${'x'.repeat(bytes)}\n`)
     const lines =
       bytes < 1000 ? [keys.map((key) => `${key}:${value}`).join('')] : keys.flatMap((key) => [`${key}:`, value])
-    const usual = { 'enable.idempotence': true, 'message.timeout.ms': WITHIN_MS }
+    const usual = { 'enable.idempotence': true, 'message.timeout.ms': WITHIN_MS, debug: 'eos' }
     return this.attempt(`a write to ${topic}`, async () => {
       await this.#kcat(['-P', '-K:', '-t', topic], { ...usual, ...settings }, lines)
       for (const key of keys) this.expect(topic, `${key} ${bytes}`, 1)

@@ -36,7 +36,7 @@ export async function play(drawn, binary) {
   await app.attempt('the case', () => within(CASE_MS, 'it has not ended', run()))
   for (const { exit } of cluster.programs)
     if (exit) app.harms.errors.push(`a broker ended: ${exit.code ?? exit.signal}`)
-  const log = cluster.programs.flatMap(({ stderr }) => stderr.trim().split('\n').slice(-8))
+  const log = cluster.programs.flatMap(({ stderr }) => stderr.trim().split('\n').slice(-8)).concat(app.implicitAcks)
   const outcome = structuredClone({ harms: app.harms, outageMs: app.outageMs, cpuSeconds, log })
   await within(END_MS, 'the clients have not ended', app.end()).catch(() => {})
   await cluster.remove()
