@@ -249,6 +249,7 @@ scenario('cluster: a follower is stopped, the ISR shrinks, acks=all fails, and b
   const follower = Number.parseInt(await page.locator('.replicas .follower').first().textContent(), 10)
   const produce = async () => {
     await button('Produce').click()
+    await page.locator('dialog [name=valueFormat]').waitFor()
     await page.locator('form button[type=submit]').click()
   }
   await tab.killNode(follower)
