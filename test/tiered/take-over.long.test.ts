@@ -5,6 +5,7 @@ import { batches } from '../../protocol/records/batch.ts'
 import { buildBatch } from '../../protocol/records/build.ts'
 import { segmentFile } from '../../src/log/file-names.ts'
 import { acceptLoss } from '../../src/log/operations/repair/accept-loss.ts'
+import { filler } from '../../src/log/state/damage/copies.ts'
 import { REMOTE_METADATA_TOPIC } from '../../src/metadata/topic-names.ts'
 import { batchOf } from '../api/harness.ts'
 import { numbered, type Spec, type TieredTopic, tiered } from './harness.ts'
@@ -240,9 +241,7 @@ t.test('a segment that arrives after the same offsets have left the disk', async
     t.has((await restartedBeside(t, otherRecord)).tiering.status()[0], { lastError: undefined, remoteSegments: 5 })
   })
   await t.test('hides no record that the other copy has given up', async (t) => {
-    await restartedBeside(t, ({ cluster }) =>
-      buildBatch({ baseOffset: 9, lastOffsetDelta: 0, leaderEpoch: cluster.partition().leaderEpoch, records: [] }),
-    )
+    await restartedBeside(t, ({ cluster }) => filler(9, 10, cluster.partition().leaderEpoch).buffer)
   })
   await t.test('is listed if it has the same records', async (t) => {
     t.has((await restartedBeside(t, ownRecord)).tiering.status()[0], { lastError: undefined, remoteSegments: 6 })
