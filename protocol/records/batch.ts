@@ -331,6 +331,13 @@ export function* batches(buffer: Buffer, start = 0, end = buffer.length): Genera
   }
 }
 
+/** Returns the batch at the start of `records` if it has a producer id. Reads only the header. */
+export function idempotentBatch(records: Buffer): BatchView | undefined {
+  if (records.length < BATCH_OVERHEAD) return undefined
+  const batch = new BatchView(records, 0, records.length)
+  return batch.hasProducerId ? batch : undefined
+}
+
 /** Returns the batch at the start of `records` if it belongs to a transaction. Reads only the header. */
 export function transactionalBatch(records: Buffer): BatchView | undefined {
   if (records.length < BATCH_OVERHEAD) return undefined

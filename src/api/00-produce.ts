@@ -9,6 +9,7 @@
  * - Never creates a topic. Only the client id `__admin_client` may write to internal topics.
  * - Before the first batch of a transaction, the leader asks the transaction's coordinator whether the partition
  *   belongs to the transaction (KIP-890).
+ * - Unlike in Apache Kafka, a batch that may overtake its producer's first gets NOT_LEADER_OR_FOLLOWER (ADR 42).
  *
  * Version notes:
  * - v0-2 carry message sets of magic 0 or 1, which are stored as magic 2. Apache Kafka 4 advertises these versions for
@@ -46,6 +47,14 @@ export const produce = (services: Services) =>
     requiredClusterAccess: 'per resource',
     pipelined: true,
     reusesRequestBuffer: true,
+
+    arrived({ topicData }, { connection }) {
+      const { firstBatchGuard } = services.replicas
+      if (!firstBatchGuard.watches(connection)) return
+      for (const { name: topic, topicId, partitionData } of topicData)
+        for (const { index: partition, records } of partitionData)
+          if (records !== null) firstBatchGuard.arrived(connection, { topic, topicId, partition, records })
+    },
 
     async handle(request, context) {
       const { acks, timeoutMs, topicData } = request

@@ -69,6 +69,7 @@ export interface Handler {
   readonly forwarded: boolean
   readonly splitRequest: ((request: unknown, context: RequestContext) => SplitRequest<unknown, unknown>) | undefined
   readonly splitUnforwarded: Handler['splitRequest']
+  readonly arrived: ((request: unknown, context: RequestContext) => void) | undefined
   handle(request: unknown, context: RequestContext): Answer<unknown>
   refuse(request: unknown, code: ErrorCode, context: RequestContext): unknown
 }
@@ -103,6 +104,8 @@ interface TypedHandler<Request, Response> {
   splitRequest?(request: Request, context: RequestContext): SplitRequest<Request, Response>
   /** Takes the place of `splitRequest` if a client sends its request straight to a controller (KIP-919). */
   splitUnforwarded?(request: Request, context: RequestContext): SplitRequest<Request, Response>
+  /** Sees the requests of a connection in their order, before a limit or a test's fault can refuse or delay one. */
+  arrived?(request: Request, context: RequestContext): void
   handle(request: Request, context: RequestContext): Answer<Response>
   refuse(request: Request, code: ErrorCode, context: RequestContext): Response | CloseConnection
 }
@@ -124,6 +127,7 @@ export function handlerFor<Q extends AnyMessage, S extends AnyMessage>(
     forwarded: false,
     splitRequest: undefined,
     splitUnforwarded: undefined,
+    arrived: undefined,
     ...handler,
   } as Handler
 }

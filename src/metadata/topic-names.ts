@@ -6,14 +6,14 @@ export const METADATA_TOPIC = '__cluster_metadata'
 /** Lists the segments in tiered storage. To clients it is an ordinary topic, as in Apache Kafka. */
 export const REMOTE_METADATA_TOPIC = '__remote_log_metadata'
 
-const MAX_LENGTH = 249
+export const MAX_NAME_LENGTH = 249
 const LEGAL = /^[a-zA-Z0-9._-]+$/
 
 /** Returns a message that says why a topic name is invalid, or undefined if the name is valid. */
 export function problemOfTopicName(name: string): string | undefined {
   if (name === '') return 'the topic name is empty'
   if (name === '.' || name === '..') return `a topic cannot be named ${name}`
-  if (name.length > MAX_LENGTH) return `the topic name is longer than ${MAX_LENGTH} characters`
+  if (name.length > MAX_NAME_LENGTH) return `the topic name is longer than ${MAX_NAME_LENGTH} characters`
   return LEGAL.test(name)
     ? undefined
     : `topic name ${name} contains characters other than a-z, A-Z, 0-9, '.', '_' and '-'`

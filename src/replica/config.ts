@@ -23,6 +23,10 @@ export const replicaConfig = configTable({
     min: 0,
     doc: 'The most threads that check and recompress large produced batches. With 0 the event loop does that. Unset: one for each core, up to 4, but none with one core, below 512 MiB, under `ulimit -v`, in a broker that a test library starts, or with `--brokers` or `--processes`.',
   }),
+  'odradek.first.batch.guard.enable': boolean({
+    default: true,
+    doc: 'Whether a leader makes an idempotent producer retry a batch that may overtake its first one for the partition, which would then be lost. It applies to the Java client and librdkafka.',
+  }),
   'fetch.max.bytes': int({
     default: 57671680,
     min: 1024,

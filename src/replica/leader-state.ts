@@ -11,6 +11,8 @@ import type { Partition, PartitionContext } from './partition.ts'
  * epoch changes.
  */
 export class LeaderState {
+  /** The monotonic time at which this broker became the leader. */
+  readonly sinceMs: number
   readonly #partition: Partition
   readonly #context: PartitionContext
   /** Followers by broker id. */
@@ -21,6 +23,7 @@ export class LeaderState {
   constructor(partition: Partition, context: PartitionContext) {
     this.#partition = partition
     this.#context = context
+    this.sinceMs = context.monotonicMs()
   }
 
   /**

@@ -39,6 +39,7 @@ import { offsetForLeaderEpoch } from './serve/epoch-end.ts'
 import { fetch } from './serve/fetch.ts'
 import { FetchMemory } from './serve/fetch-memory.ts'
 import type { FetchSet } from './serve/fetch-set.ts'
+import { FirstBatchGuard } from './serve/first-batch-guard.ts'
 import { LargeAppends } from './serve/large-appends.ts'
 import { listOffsets } from './serve/list-offsets.ts'
 import { ProducerBudget } from './serve/producer-budget.ts'
@@ -131,6 +132,7 @@ export class ReplicaManager {
   readonly codecThreads: CodecThreads
   readonly largeAppends: LargeAppends
   readonly producerBudget: ProducerBudget
+  readonly firstBatchGuard: FirstBatchGuard
   /**
    * Queues that keep the transactional appends of each producer id in order. Their length is bounded by the number of
    * requests in flight.
@@ -185,6 +187,12 @@ export class ReplicaManager {
       logger: options.logger,
       partitions: () => this.#hosted.all(),
       memory: options.logs.environment.producerMemory,
+    })
+    this.firstBatchGuard = new FirstBatchGuard({
+      clock,
+      isEnabled: () => config['odradek.first.batch.guard.enable'],
+      hasOtherBrokers: () => this.#image.cluster.brokers.size > 1,
+      find: (name) => this.find(name),
     })
     this.verifier = new TransactionVerifier({
       config,

@@ -56,8 +56,8 @@ export interface AppendRequest {
   /** Called if the append has to wait for followers. It no longer needs the records of its entries by then. */
   onWaiting?: (() => void) | undefined
   onAppend?: AppendListener | undefined
-  /** The writer that a volume may hold. Coordinators have none. */
-  connection?: Pick<ClientConnection, 'holdProduce' | 'isOpen'> | undefined
+  /** The connection of a Produce request. Coordinators have none. */
+  connection?: Pick<ClientConnection, 'holdProduce' | 'isOpen' | 'library' | 'remote'> | undefined
 }
 
 export interface ProduceEntry extends PartitionName {

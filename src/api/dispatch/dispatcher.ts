@@ -102,7 +102,8 @@ export class Dispatcher {
     respond = inParts(withWaitingRequests(respond, this.#services.memory), this.#services)
     if (faults !== undefined) respond = withFaults(respond, faults, this.#services, (...args) => this.call(...args))
     if (this.kind === 'broker') respond = withReferral(respond, this.#services)
-    return throttled(withElementBudget(withErrorResponses(respond, logger), this.#services, this.kind))
+    respond = withElementBudget(withErrorResponses(respond, logger), this.#services, this.kind)
+    return throttled(withArrivals(respond, logger))
   }
 
   /**
@@ -240,6 +241,17 @@ export class Dispatcher {
     return { kind: 'reply', chunks: encodeResponse(handler, 0, correlationId, response) }
   }
 }
+
+const withArrivals =
+  (respond: Respond, logger: Logger): Respond =>
+  (decoded) => {
+    try {
+      decoded.handler.arrived?.(decoded.request, decoded.context)
+    } catch (error) {
+      return errorResponse(decoded, error, logger)
+    }
+    return respond(decoded)
+  }
 
 /** Catches the errors that a handler throws, and returns them as error responses in the format of its API. */
 const withErrorResponses =

@@ -14,6 +14,7 @@ import { errorCodeOf } from '../error-code.ts'
 import type { Partition, WriteWaiter } from '../partition.ts'
 import type { ReplicaManager } from '../replica-manager.ts'
 import type { AppendRequest, ProduceEntry, ProduceResult } from '../types.ts'
+import { MAY_OVERTAKE } from './first-batch-guard.ts'
 import { RequestWork, UnfinishedCheck } from './large-appends.ts'
 import { PartitionWait } from './partition-wait.ts'
 import { checkRecords, isUnreadable } from './produce-check.ts'
@@ -232,11 +233,22 @@ export class ProduceOperation implements WriteWaiter {
     try {
       const refusal = spender ? this.#manager.producerBudget.refusalOf(partition, entry.records, spender) : undefined
       if (refusal !== undefined) return resultOf(entry, ErrorCode.THROTTLING_QUOTA_EXCEEDED, refusal)
-      return this.#appendTo(partition, entry, runCheck)
+      return this.#appendInOrder(partition, entry, runCheck)
     } catch (error) {
       if (error instanceof UnfinishedCheck) return error
       return this.#fail(entry, errorCodeOf(error), partition, error)
     }
+  }
+
+  /** The refusal is not OUT_OF_ORDER_SEQUENCE_NUMBER, which ends a transaction or a producer of librdkafka. */
+  #appendInOrder(partition: Partition, entry: ProduceEntry, runCheck: CheckRunner): ProduceResult {
+    const { connection } = this.#request
+    const verdict = connection && this.#manager.firstBatchGuard.judge(connection, entry, partition)
+    if (verdict?.mayOvertake)
+      return { ...this.#fail(entry, ErrorCode.NOT_LEADER_OR_FOLLOWER), errorMessage: MAY_OVERTAKE }
+    const result = this.#appendTo(partition, entry, runCheck)
+    verdict?.stored()
+    return result
   }
 
   #appendTo(partition: Partition, entry: ProduceEntry, runCheck: CheckRunner): ProduceResult {

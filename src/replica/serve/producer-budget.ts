@@ -1,5 +1,5 @@
 import type { BudgetUse } from '../../../protocol/observations.ts'
-import { BATCH_OVERHEAD, BatchView } from '../../../protocol/records/batch.ts'
+import { idempotentBatch } from '../../../protocol/records/batch.ts'
 import { RecentMap } from '../../base/bounded.ts'
 import { type Account, Accounts, type Spender } from '../../base/budgets/spenders.ts'
 import { adviceFor, BudgetWarnings, LARGE_HOLDER, WARNING_LEVEL } from '../../base/budgets/warnings.ts'
@@ -70,10 +70,9 @@ export class ProducerBudget {
   /** Returns an error message if the batch must be refused, and otherwise undefined. */
   refusalOf(partition: Partition, records: Buffer, client: Spender): string | undefined {
     const { level } = this.#options.memory
-    if (level < WATCHED_LEVEL || records.length < BATCH_OVERHEAD) return undefined
-    const batch = new BatchView(records, 0, records.length)
-    const producerId = batch.magic === 2 ? batch.producerId : -1
-    if (producerId < 0 || partition.log.producers.producers.has(producerId)) return undefined
+    const batch = level < WATCHED_LEVEL ? undefined : idempotentBatch(records)
+    if (batch === undefined || partition.log.producers.producers.has(batch.producerId)) return undefined
+    const { producerId } = batch
     const key = `${producerId} ${partition.index} ${partition.topic}`
     if (batch.baseSequence > 0) return this.#refused.get(key) && REFUSAL
     const { account, isRefused } = this.#verdict(client, partition.topic, producerId)

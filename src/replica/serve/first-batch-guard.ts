@@ -1,0 +1,121 @@
+import { type BatchView, idempotentBatch } from '../../../protocol/records/batch.ts'
+import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import type { ClientConnection, Library } from '../../base/request.ts'
+import type { Clock } from '../../base/time.ts'
+import { MAX_NAME_LENGTH } from '../../metadata/topic-names.ts'
+import type { Partition } from '../partition.ts'
+import type { PartitionName, ProduceEntry } from '../types.ts'
+
+/**
+ * The libraries that send a batch before the previous one is answered, and retry from their oldest. The value is how
+ * long a new leader keeps refusing: another thread of librdkafka may still be putting the oldest batch back in the queue.
+ */
+const SETTLE_MS: Readonly<Partial<Record<Library, number>>> = { Java: 0, librdkafka: 500 }
+/** Clients may write to a former leader until they renew their metadata, by default every 5 minutes. */
+const NEW_LEADER_MS = 600_000
+/** Beyond this limit, further producers are not guarded. */
+export const MAX_SERIES = 5000
+const SERIES_MS = 60_000
+
+export const MAY_OVERTAKE = 'An earlier batch of this producer may still be missing. Send again, from the oldest batch.'
+
+export type Sender = Pick<ClientConnection, 'library' | 'remote'>
+
+/** The batches that one connection has sent to a partition which does not know their producer. */
+interface Series {
+  readonly epoch: number
+  readonly beganMs: number
+  lastMs: number
+  /** The sequence number from which the producer has last begun to send. */
+  oldest: number
+  last: number
+  isRetried: boolean
+}
+
+export interface FirstBatchGuardOptions {
+  readonly clock: Clock
+  isEnabled(): boolean
+  hasOtherBrokers(): boolean
+  find(name: PartitionName): Partition | number
+}
+
+/**
+ * Keeps a later batch from overtaking a producer's first, which would then be lost (ADR 42). A log must accept any
+ * sequence number from an unknown producer, since it may have forgotten that producer.
+ */
+export class FirstBatchGuard {
+  readonly #options: FirstBatchGuardOptions
+  /** In the order of `lastMs`. */
+  readonly #series = new Map<string, Series>()
+
+  constructor(options: FirstBatchGuardOptions) {
+    this.#options = options
+  }
+
+  watches({ library }: Sender): boolean {
+    return library !== undefined && library in SETTLE_MS && this.#options.isEnabled()
+  }
+
+  /** Call this for each batch of a watched sender, in their order, before anything can refuse or delay it. */
+  arrived(sender: Sender, entry: ProduceEntry): void {
+    const batch = idempotentBatch(entry.records)
+    if (batch === undefined || entry.topic.length > MAX_NAME_LENGTH) return
+    const partition = this.#options.find(entry)
+    if (typeof partition !== 'number' && knows(partition, batch)) return
+    const nowMs = this.#options.clock.monotonicMs()
+    this.#expire(nowMs)
+    const key = keyOf(sender, entry, batch)
+    const { baseSequence, producerEpoch: epoch } = batch
+    let series = this.#series.get(key)
+    if (series?.epoch !== epoch)
+      series = { epoch, beganMs: nowMs, lastMs: nowMs, oldest: baseSequence, last: -1, isRetried: false }
+    if (baseSequence <= series.last) {
+      series.oldest = baseSequence
+      series.isRetried = true
+    }
+    series.last = baseSequence
+    series.lastMs = nowMs
+    this.#series.delete(key)
+    if (this.#series.size < MAX_SERIES) this.#series.set(key, series)
+  }
+
+  /** Returns undefined for a batch that is not guarded. Call `stored` once a batch that may pass is in the log. */
+  judge(sender: Sender, entry: ProduceEntry, partition: Partition): Verdict | undefined {
+    if (this.#series.size === 0) return undefined
+    const batch = idempotentBatch(entry.records)
+    if (batch === undefined || knows(partition, batch)) return undefined
+    const key = keyOf(sender, entry, batch)
+    const series = this.#series.get(key)
+    if (series?.epoch !== batch.producerEpoch) return undefined
+    const mayOvertake =
+      batch.baseSequence > series.oldest ||
+      (batch.baseSequence > 0 && this.#mayFollowOtherLeader(sender, series, partition))
+    return { mayOvertake, stored: () => this.#series.delete(key) }
+  }
+
+  /** An earlier batch may be on its way back from the former leader. Only a retry shows which batch is the oldest. */
+  #mayFollowOtherLeader({ library }: Sender, series: Series, { leaderEpoch, leaderState }: Partition): boolean {
+    const nowMs = this.#options.clock.monotonicMs()
+    const { sinceMs } = leaderState!
+    if (leaderEpoch === 0 || nowMs - sinceMs >= NEW_LEADER_MS || !this.#options.hasOtherBrokers()) return false
+    return !series.isRetried || nowMs - Math.max(series.beganMs, sinceMs) < SETTLE_MS[library!]!
+  }
+
+  #expire(nowMs: number): void {
+    for (const [key, { lastMs }] of this.#series) {
+      if (nowMs - lastMs < SERIES_MS) return
+      this.#series.delete(key)
+    }
+  }
+}
+
+interface Verdict {
+  readonly mayOvertake: boolean
+  stored(): void
+}
+
+const knows = ({ log }: Partition, { producerId }: BatchView): boolean => log.producers.producers.has(producerId)
+
+/** A broker that does not yet know a new topic has only the name or the id from the request. */
+const keyOf = ({ remote }: Sender, { topic, topicId, partition }: PartitionName, { producerId }: BatchView): string =>
+  `${remote.host} ${remote.port} ${producerId} ${partition} ${topicId === ZERO_UUID ? topic : topicId}`
