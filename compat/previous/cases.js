@@ -22,6 +22,8 @@ export const KNOWN = [
   'schemas, three processes, no limit, plain, direct, private names, a restart',
   'recompressed batches, one node, no limit, plain, direct, one start, a stop during writes',
   'recompressed batches, three processes, 1 GiB, plain, direct, one start, a stop during writes',
+  'a slow reader, --brokers 3, 256 MiB, TLS with SCRAM and ACLs, direct, one start, kill -9 during writes',
+  'expiring producers, three processes, no limit, plain, direct, one start, a restart',
 ]
 
 /** A row's `needs` names rows of other tables, without which it makes no sense. One with `isOnlyKnown` is never drawn. */

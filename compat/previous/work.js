@@ -40,6 +40,14 @@ export const WORK = {
     half: (app) => inLanes(24 * app.size, 8, () => app.write('orders', 1000, 20, { 'linger.ms': 100 })),
   },
 
+  /** After a change of leader, such a producer must retry before it is accepted again. */
+  'expiring producers': {
+    isOnlyKnown: true,
+    topics: { orders: 6 },
+    config: { 'producer.id.expiration.ms': 1, 'producer.id.expiration.check.interval.ms': 1000 },
+    half: (app) => app.write('orders', 20_000, 100, { 'batch.num.messages': 2 }),
+  },
+
   'many groups': {
     topics: { orders: 100 },
     async half(app, half) {

@@ -1,27 +1,10 @@
 // A broker that starts empty must not give the id of a living producer to a new one, whose batches would then pass for
-// duplicates. Each client program reads lines `PRODUCER TOPIC VALUE`, and prints `VALUE acknowledged` or `VALUE failed`.
-// It opens a producer at its first line, with transactions if the name says so.
+// duplicates.
 import assert from 'node:assert/strict'
-import { delimiter } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { startBroker } from '../../dist/src/entry/library/start-broker.js'
-import { Program } from '../../dist/test/node/broker-process.js'
-import { run, scenario } from '../lib/runner.js'
+import { scenario } from '../lib/runner.js'
+import { Producers } from './programs.js'
 
-const path = (name) => fileURLToPath(new URL(name, import.meta.url))
-const CLASSES = [path('../retention/target/jars/*'), path('target/classes')].join(delimiter)
-const COMMANDS = {
-  java: [
-    'java',
-    '-XX:TieredStopAtLevel=1',
-    '-Dorg.slf4j.simpleLogger.defaultLogLevel=error',
-    '-cp',
-    CLASSES,
-    'Producers',
-  ],
-  kafkajs: [process.execPath, path('producers.js')],
-  librdkafka: [path('../python/target/bin/python'), path('producers.py')],
-}
 /** With 1 record before, a shared id loses records. With more than 5, it has a producer refused. */
 const CASES = ['idempotent', 'transactional'].flatMap((kind) =>
   [1, 8].map((before) => ({ topic: `${kind}-${before}`, before })),
@@ -43,18 +26,16 @@ function senderOf(program) {
   let count = 0
   return async (age, topic) => {
     const value = `${age}-${count++}`
-    program.child.stdin.write(`${age}-${topic} ${topic} ${value}\n`)
-    const answer = new RegExp(`^${value} (.*)\n`, 'm')
-    const [, outcome] = await program.waitFor(`the answer to ${value}`, ({ stdout }) => answer.exec(stdout))
+    const [{ outcome }] = await program.send(`${age}-${topic}`, topic, [value])
     return { age, value, outcome }
   }
 }
 
-for (const [client, command] of Object.entries(COMMANDS)) {
+for (const client of ['java', 'kafkajs', 'librdkafka']) {
   for (const [event, interrupt] of Object.entries(EVENTS)) {
     scenario(`producers of ${client} outlive a ${event}`, async () => {
       let broker = await startBroker({ topics })
-      const program = new Program({ command, args: [broker.bootstrapServers] })
+      const program = new Producers(client, broker)
       const send = senderOf(program)
       try {
         for (const { topic, before } of CASES)
@@ -82,5 +63,3 @@ for (const [client, command] of Object.entries(COMMANDS)) {
     })
   }
 }
-
-await run('restart', { ownNodes: true })

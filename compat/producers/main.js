@@ -1,0 +1,5 @@
+import { run } from '../lib/runner.js'
+import './restarts.js'
+import './first-batches.js'
+
+await run('producers', { ownNodes: true })
