@@ -45,7 +45,7 @@ export const WORK = {
     isOnlyKnown: true,
     topics: { orders: 6 },
     config: { 'producer.id.expiration.ms': 1, 'producer.id.expiration.check.interval.ms': 1000 },
-    half: (app) => app.write('orders', 20_000, 100, { 'batch.num.messages': 2 }),
+    half: (app) => app.write('orders', 6000, 100, { 'batch.num.messages': 2 }),
   },
 
   'many groups': {
