@@ -191,7 +191,7 @@ export class ReplicaManager {
     this.firstBatchGuard = new FirstBatchGuard({
       clock,
       isEnabled: () => config['odradek.first.batch.guard.enable'],
-      hasOtherBrokers: () => this.#image.cluster.brokers.size > 1,
+      image: () => this.#newestImage(),
       find: (name) => this.find(name),
     })
     this.verifier = new TransactionVerifier({
@@ -455,8 +455,10 @@ export class ReplicaManager {
 
   /** Call this as soon as the newest image lacks these topics, so that fetch sessions are refused like other requests. */
   topicsDeleted(topics: Iterable<TopicImage>): void {
-    for (const { name, partitions } of topics)
-      for (const index of partitions.keys()) this.#hosted.opened(name, index)?.topicDeleted()
+    for (const topic of topics) {
+      this.firstBatchGuard.topicDeleted(topic)
+      for (const index of topic.partitions.keys()) this.#hosted.opened(topic.name, index)?.topicDeleted()
+    }
   }
 
   #isDeleted(topicId: string): boolean {

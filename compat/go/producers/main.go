@@ -33,6 +33,7 @@ func openSarama(brokers []string) sender {
 	config.Producer.RequiredAcks = sarama.WaitForAll
 	config.Producer.Return.Successes = true
 	config.Producer.Flush.MaxMessages = 1
+	config.Producer.Retry.Max = 100
 	config.Net.MaxOpenRequests = 1
 	config.Metadata.RefreshFrequency = 100 * time.Millisecond
 	producer, err := sarama.NewAsyncProducer(brokers, config)

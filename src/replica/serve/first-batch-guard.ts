@@ -1,7 +1,10 @@
+import { ErrorCode } from '../../../protocol/errors.ts'
 import { type BatchView, idempotentBatch } from '../../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import { BoundedMap } from '../../base/bounded.ts'
 import type { ClientConnection, Library } from '../../base/request.ts'
 import type { Clock } from '../../base/time.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import { MAX_NAME_LENGTH } from '../../metadata/topic-names.ts'
 import type { Partition } from '../partition.ts'
 import type { PartitionName, ProduceEntry } from '../types.ts'
@@ -10,18 +13,19 @@ import type { PartitionName, ProduceEntry } from '../types.ts'
  * The libraries that send a batch before the previous one is answered, and retry from their oldest. The value is how
  * long a new leader keeps refusing: another thread of librdkafka may still be putting the oldest batch back in the queue.
  */
-const SETTLE_MS: Readonly<Partial<Record<Library, number>>> = { Java: 0, librdkafka: 500 }
+const SETTLE_MS: Readonly<Partial<Record<Library, number>>> = { Java: 0, librdkafka: 250 }
 /** Clients may write to a former leader until they renew their metadata, by default every 5 minutes. */
 const NEW_LEADER_MS = 600_000
 /** Beyond this limit, further producers are not guarded. */
 export const MAX_SERIES = 5000
 const SERIES_MS = 60_000
+const MAX_DELETED_TOPICS = 2000
 
 export const MAY_OVERTAKE = 'An earlier batch of this producer may still be missing. Send again, from the oldest batch.'
 
 export type Sender = Pick<ClientConnection, 'library' | 'remote'>
 
-/** The batches that one connection has sent to a partition which does not know their producer. */
+/** The batches that a producer has sent to a partition which does not know it. */
 interface Series {
   readonly epoch: number
   readonly beganMs: number
@@ -30,12 +34,14 @@ interface Series {
   oldest: number
   last: number
   isRetried: boolean
+  /** Whether this guard has refused the oldest batch. */
+  isHeld: boolean
 }
 
 export interface FirstBatchGuardOptions {
   readonly clock: Clock
   isEnabled(): boolean
-  hasOtherBrokers(): boolean
+  image(): MetadataImage
   find(name: PartitionName): Partition | number
 }
 
@@ -47,6 +53,8 @@ export class FirstBatchGuard {
   readonly #options: FirstBatchGuardOptions
   /** In the order of `lastMs`. */
   readonly #series = new Map<string, Series>()
+  readonly #namesOfDeletedIds = new BoundedMap<string, string>(MAX_DELETED_TOPICS)
+  readonly #lastDeletedIds = new BoundedMap<string, string>(MAX_DELETED_TOPICS)
 
   constructor(options: FirstBatchGuardOptions) {
     this.#options = options
@@ -54,6 +62,11 @@ export class FirstBatchGuard {
 
   watches({ library }: Sender): boolean {
     return library !== undefined && library in SETTLE_MS && this.#options.isEnabled()
+  }
+
+  topicDeleted({ id, name }: TopicImage): void {
+    this.#namesOfDeletedIds.set(id, name)
+    this.#lastDeletedIds.set(name, id)
   }
 
   /** Call this for each batch of a watched sender, in their order, before anything can refuse or delay it. */
@@ -64,11 +77,11 @@ export class FirstBatchGuard {
     if (typeof partition !== 'number' && knows(partition, batch)) return
     const nowMs = this.#options.clock.monotonicMs()
     this.#expire(nowMs)
-    const key = keyOf(sender, entry, batch)
+    const key = this.#keyOf(sender, entry, batch)
     const { baseSequence, producerEpoch: epoch } = batch
     let series = this.#series.get(key)
     if (series?.epoch !== epoch)
-      series = { epoch, beganMs: nowMs, lastMs: nowMs, oldest: baseSequence, last: -1, isRetried: false }
+      series = { epoch, beganMs: nowMs, lastMs: nowMs, oldest: baseSequence, last: -1, isRetried: false, isHeld: false }
     if (baseSequence <= series.last) {
       series.oldest = baseSequence
       series.isRetried = true
@@ -84,21 +97,48 @@ export class FirstBatchGuard {
     if (this.#series.size === 0) return undefined
     const batch = idempotentBatch(entry.records)
     if (batch === undefined || knows(partition, batch)) return undefined
-    const key = keyOf(sender, entry, batch)
+    const key = this.#keyOf(sender, entry, batch)
     const series = this.#series.get(key)
     if (series?.epoch !== batch.producerEpoch) return undefined
-    const mayOvertake =
-      batch.baseSequence > series.oldest ||
-      (batch.baseSequence > 0 && this.#mayFollowOtherLeader(sender, series, partition))
-    return { mayOvertake, stored: () => this.#series.delete(key) }
+    return { errorCode: this.#errorOf(sender, batch, series, partition), stored: () => this.#series.delete(key) }
+  }
+
+  #errorOf(
+    sender: Sender,
+    { baseSequence, isTransactional }: BatchView,
+    series: Series,
+    partition: Partition,
+  ): ErrorCode {
+    if (baseSequence <= series.oldest) {
+      series.isHeld = baseSequence > 0 && this.#mayFollowOtherLeader(sender, series, partition)
+      return series.isHeld ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.NONE
+    }
+    // The oldest batch may have failed for good. An abort in librdkafka hangs on a batch that it is to send again.
+    return isTransactional && !series.isHeld ? ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER : ErrorCode.NOT_LEADER_OR_FOLLOWER
   }
 
   /** An earlier batch may be on its way back from the former leader. Only a retry shows which batch is the oldest. */
-  #mayFollowOtherLeader({ library }: Sender, series: Series, { leaderEpoch, leaderState }: Partition): boolean {
+  #mayFollowOtherLeader({ library }: Sender, series: Series, { topic, leaderEpoch, leaderState }: Partition): boolean {
     const nowMs = this.#options.clock.monotonicMs()
     const { sinceMs } = leaderState!
-    if (leaderEpoch === 0 || nowMs - sinceMs >= NEW_LEADER_MS || !this.#options.hasOtherBrokers()) return false
+    if (nowMs - sinceMs >= NEW_LEADER_MS || this.#options.image().cluster.brokers.size < 2) return false
+    // The former leader may be that of a deleted topic. Only the Java client does not wait for its answer.
+    if (leaderEpoch === 0 && !(library === 'Java' && this.#lastDeletedIds.has(topic))) return false
     return !series.isRetried || nowMs - Math.max(series.beganMs, sinceMs) < SETTLE_MS[library!]!
+  }
+
+  #keyOf({ remote }: Sender, name: PartitionName, { producerId }: BatchView): string {
+    return `${remote.host} ${producerId} ${name.partition} ${this.#topicKeyOf(name)}`
+  }
+
+  /**
+   * The key holds from before a topic's creation until its deletion. A batch with the id of a deleted topic will be
+   * sent again to its successor.
+   */
+  #topicKeyOf({ topic, topicId }: PartitionName): string {
+    if (topicId === ZERO_UUID) return `${topic} ${this.#lastDeletedIds.get(topic) ?? ''}`
+    const deletedName = this.#namesOfDeletedIds.get(topicId)
+    return (deletedName && this.#options.image().topics.byName.get(deletedName)?.id) || topicId
   }
 
   #expire(nowMs: number): void {
@@ -110,12 +150,8 @@ export class FirstBatchGuard {
 }
 
 interface Verdict {
-  readonly mayOvertake: boolean
+  readonly errorCode: ErrorCode
   stored(): void
 }
 
 const knows = ({ log }: Partition, { producerId }: BatchView): boolean => log.producers.producers.has(producerId)
-
-/** A broker that does not yet know a new topic has only the name or the id from the request. */
-const keyOf = ({ remote }: Sender, { topic, topicId, partition }: PartitionName, { producerId }: BatchView): string =>
-  `${remote.host} ${remote.port} ${producerId} ${partition} ${topicId === ZERO_UUID ? topic : topicId}`

@@ -9,6 +9,7 @@ import { batchOf, TestBroker, valuesOf } from '../../api/harness.ts'
 import { batch, World } from '../world.ts'
 
 const { NONE, NOT_LEADER_OR_FOLLOWER: RETRY, NOT_ENOUGH_REPLICAS, UNKNOWN_TOPIC_OR_PARTITION } = ErrorCode
+const { OUT_OF_ORDER_SEQUENCE_NUMBER } = ErrorCode
 const MINUTE_MS = 60_000
 
 const registration = (brokerId: number) => {
@@ -23,10 +24,21 @@ async function start({ library = 'Java' as Library, leaderEpoch = 0, brokers = [
   world.apply(...brokers.map(registration))
   world.createTopic('t', { leaderEpoch })
   /** Lets a batch arrive, and returns what appends it. Without that call, the batch was refused on its way. */
-  const arrive = (baseSequence: number, { port = 1, topic = 't', producerId = 7, producerEpoch = 0 } = {}) => {
-    const connection = { library, remote: { host: '10.0.0.1', port } }
-    const records = batch([`${baseSequence}`], { producerId, producerEpoch, baseSequence })
-    const entry = { topic, topicId: ZERO_UUID, partition: 0, records }
+  const arrive = (
+    baseSequence: number,
+    {
+      host = '10.0.0.1',
+      port = 1,
+      isTransactional = false,
+      topic = 't',
+      topicId = ZERO_UUID,
+      producerId = 7,
+      producerEpoch = 0,
+    } = {},
+  ) => {
+    const connection = { library, remote: { host, port } }
+    const records = batch([`${baseSequence}`], { producerId, producerEpoch, baseSequence, isTransactional })
+    const entry = { topic, topicId, partition: 0, records }
     world.replicas.firstBatchGuard.arrived(connection, entry)
     return async () => {
       const results = world.append([entry], { connection })
@@ -39,7 +51,12 @@ async function start({ library = 'Java' as Library, leaderEpoch = 0, brokers = [
     for (const sequence of sequences) codes.push(await arrive(sequence, options)())
     return codes
   }
-  return { world, arrive, send }
+  const createAgain = async () => {
+    world.apply(world.deleteRecord('t'))
+    await world.time.settle()
+    world.createTopic('t')
+  }
+  return { world, arrive, send, createAgain }
 }
 
 t.test('batches behind a refused first batch are refused too, until that one is stored', async (t) => {
@@ -68,13 +85,15 @@ t.test('batches that arrive before their first is appended need no retry', async
 })
 
 t.test('a forgotten producer goes on without a retry, unless the leader is new', async (t) => {
-  const { world, send } = await start()
-  t.same(await send([0, 1]), [NONE, NONE])
-  world.apply(world.deleteRecord('t'))
-  await world.time.settle()
-  world.createTopic('t')
-  t.same(await send([2, 3]), [NONE, NONE], 'a topic that is created again')
-
+  for (const options of [{ brokers: [1] }, { library: 'librdkafka' as const }]) {
+    const { arrive, send, createAgain } = await start(options)
+    t.same(await send([0, 1]), [NONE, NONE])
+    arrive(0, { producerId: 8 })
+    await createAgain()
+    t.same(await send([2, 3]), [NONE, NONE], 'a topic that is created again')
+    t.same(await send([1], { producerId: 8 }), [NONE], 'also after a refusal in the deleted topic')
+  }
+  t.same(await (await start()).send([5]), [NONE], 'the first leader of a new topic')
   t.same(await (await start({ leaderEpoch: 1, brokers: [1] })).send([5]), [NONE], 'a single broker after a restart')
   const old = await start({ leaderEpoch: 1 })
   await old.world.time.run(10 * MINUTE_MS)
@@ -90,24 +109,49 @@ t.test('a new leader accepts a sequence number above 0 only as the first of a re
   t.same(await send([5, 6, 5, 6], { producerId: 8 }), [RETRY, RETRY, NONE, NONE], 'the producer was forgotten')
 })
 
-t.test('a new leader gives librdkafka half a second to find an older batch', async (t) => {
+t.test("a batch for a topic's successor does not overtake one with the old id, or at the old leader", async (t) => {
+  const { world, arrive, send, createAgain } = await start({ brokers: [1] })
+  const old = { topicId: world.idOf('t') }
+  await createAgain()
+  await createAgain()
+  arrive(5, old)
+  t.same(await send([6, 5, 6], { topicId: world.idOf('t') }), [RETRY, NONE, NONE])
+
+  const amongOthers = await start()
+  await amongOthers.createAgain()
+  t.same(await amongOthers.send([6, 5, 6]), [RETRY, NONE, NONE])
+})
+
+t.test('a new leader gives librdkafka 250 ms to find an older batch', async (t) => {
   const { world, send } = await start({ library: 'librdkafka', leaderEpoch: 1 })
   t.same(await send([5]), [RETRY])
-  await world.time.run(499)
+  await world.time.run(249)
   t.same(await send([5, 6]), [RETRY, RETRY])
   await world.time.run(1)
   t.same(await send([5, 6]), [NONE, NONE])
 })
 
+t.test("a batch from another host does not hold up a producer, and is not taken for that one's retry", async (t) => {
+  const { arrive, send } = await start()
+  arrive(0, { host: '10.0.0.2' })
+  t.same(await send([5]), [NONE])
+  arrive(0, { producerId: 8 })
+  for (const sequence of [1, 1]) arrive(sequence, { producerId: 8, host: '10.0.0.2' })
+  t.same(await send([1], { producerId: 8 }), [RETRY])
+})
+
+t.test('a retry counts also on a new connection', async (t) => {
+  const { send } = await start({ leaderEpoch: 1 })
+  t.same([await send([5]), await send([5], { port: 2 })], [[RETRY], [NONE]])
+})
+
 t.test(
-  "a batch on another connection does not hold up a producer, and is not taken for that one's retry",
+  'in a transaction, a batch behind a refused one is out of order, unless the guard has refused that one',
   async (t) => {
-    const { arrive, send } = await start()
-    arrive(0, { port: 2 })
-    t.same(await send([5]), [NONE])
-    arrive(0, { producerId: 8 })
-    for (const sequence of [1, 1]) arrive(sequence, { producerId: 8, port: 2 })
-    t.same(await send([1], { producerId: 8 }), [RETRY])
+    const { arrive, send } = await start({ leaderEpoch: 1 })
+    arrive(0, { isTransactional: true })
+    t.same(await send([1], { isTransactional: true }), [OUT_OF_ORDER_SEQUENCE_NUMBER])
+    t.same(await send([5, 6], { isTransactional: true, producerId: 8 }), [RETRY, RETRY])
   },
 )
 
