@@ -2,14 +2,13 @@
 // and a producer that the partition has forgotten must be able to go on (ADR 42).
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
-import { Kafka, logLevel } from 'kafkajs'
 import { startBroker, startCluster } from '../../dist/src/index.js'
 import { eventually, Skip, scenario } from '../lib/runner.js'
 import { COMMANDS, Producers, path } from './programs.js'
 
 const OPTIONS = {
   topics: { other: 1, orders: { partitions: 1, config: { 'max.message.bytes': 100_000 } } },
-  config: { 'auto.create.topics.enable': false, 'odradek.first.batch.guard.enable': process.env.GUARD !== 'off' },
+  config: { 'odradek.first.batch.guard.enable': process.env.GUARD !== 'off' },
 }
 /** The other libraries wait for the answer to a first batch. Their scenarios show that they need no guard. */
 const GUARDED = ['java', 'librdkafka']
@@ -43,13 +42,6 @@ async function moveLeader(cluster) {
   await cluster.moveLeader('orders', 0, next)
 }
 
-async function createAgain({ bootstrapServers }) {
-  const admin = new Kafka({ brokers: bootstrapServers.split(','), logLevel: logLevel.NOTHING }).admin()
-  await admin.deleteTopics({ topics: ['orders'] })
-  await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 1, replicationFactor: 3 }] })
-  await admin.disconnect()
-}
-
 function nextMetadata({ activity }) {
   const now = new Date()
   const hasAsked = () => activity.requests({ api: 'Metadata' }).some(({ at }) => at > now)
@@ -58,7 +50,6 @@ function nextMetadata({ activity }) {
 
 const CASES = {
   'a first batch is refused': {
-    isFor: (library, kind) => library !== 'librdkafka' || kind === 'idempotent',
     async play(broker, send) {
       broker.faults.delay('Produce', HELD_MS, ONCE)
       const fault = broker.faults.error('Produce', 'NOT_ENOUGH_REPLICAS', ONCE)
@@ -66,23 +57,6 @@ const CASES = {
       assert.equal(fault.hits, 1)
     },
   },
-
-  // librdkafka aborts a transaction whose batches are out of order, whether or not the partition knows the producer.
-  ...Object.fromEntries(
-    ['NOT_ENOUGH_REPLICAS', 'INVALID_RECORD'].map((error) => [
-      `a first batch gets ${error}, and the transaction is repeated`,
-      {
-        isFor: (library, kind) => library === 'librdkafka' && kind === 'transactional',
-        async play(broker, send) {
-          broker.faults.delay('Produce', HELD_MS, ONCE)
-          broker.faults.error('Produce', error, ONCE)
-          const outcomes = await send(numbered('v'))
-          const hasFailed = outcomes[0].outcome !== 'acknowledged'
-          await assertStored(broker, hasFailed ? await send(numbered('again')) : outcomes)
-        },
-      },
-    ]),
-  ),
 
   'a first batch is at the old leader': {
     isCluster: true,
@@ -94,24 +68,6 @@ const CASES = {
       await nextMetadata(cluster)
       producers.goOn()
       await assertStored(cluster, await outcomes)
-    },
-  },
-
-  'a first batch is for the deleted topic': {
-    isCluster: true,
-    isFor: (library, kind) => library === 'java' && kind === 'idempotent',
-    async play(cluster, send, producers) {
-      const fault = cluster.faults.delay('Produce', HELD_AT_OLD_LEADER_MS, ONCE)
-      const outcomes = send(['first', 'then', ...numbered('v')])
-      await fault.hit()
-      await createAgain(cluster)
-      await nextMetadata(cluster)
-      producers.goOn()
-      const [first, ...others] = await outcomes
-      assert.equal(first.outcome, 'acknowledged')
-      // On a slow machine the old topic has got it.
-      const isInNewTopic = (await cluster.messages('orders')).some(({ value }) => value === 'first')
-      await assertStored(cluster, isInNewTopic ? [first, ...others] : others)
     },
   },
 

@@ -103,9 +103,6 @@ def send(name, topic, values):
         else:
             waits[value] = client.send(topic, b"x" * 200_000 if value == "large" else value.encode())
     outcomes = {value: outcome_of(wait) for value, wait in waits.items()}
-    if is_transactional and set(outcomes.values()) != {"acknowledged"}:
-        client.producer.abort_transaction()
-        raise RuntimeError(outcomes)
     if is_transactional:
         client.producer.commit_transaction()
     return outcomes

@@ -9,7 +9,7 @@
  * - Never creates a topic. Only the client id `__admin_client` may write to internal topics.
  * - Before the first batch of a transaction, the leader asks the transaction's coordinator whether the partition
  *   belongs to the transaction (KIP-890).
- * - Unlike in Apache Kafka, a batch that may overtake its producer's first is refused (ADR 42).
+ * - Unlike in Apache Kafka, a batch that may overtake its producer's first gets NOT_LEADER_OR_FOLLOWER (ADR 42).
  *
  * Version notes:
  * - v0-2 carry message sets of magic 0 or 1, which are stored as magic 2. Apache Kafka 4 advertises these versions for
@@ -26,7 +26,7 @@ import { transactionalBatch } from '../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { pushed } from '../base/short-lists.ts'
 import { REGISTRY_CLIENT_ID } from '../clients/identity.ts'
-import type { AppendRequest, ProduceResult } from '../replica/types.ts'
+import type { AppendRequest, ProduceEntry, ProduceResult } from '../replica/types.ts'
 import { demand, type Right, rightTo } from './authorize.ts'
 import { withExpectedOffset } from './conditional-append.ts'
 import { failed } from './failed-produce.ts'
@@ -50,10 +50,8 @@ export const produce = (services: Services) =>
 
     arrived({ topicData }, { connection }) {
       const { firstBatchGuard } = services.replicas
-      if (!firstBatchGuard.watches(connection)) return
-      for (const { name: topic, topicId, partitionData } of topicData)
-        for (const { index: partition, records } of partitionData)
-          if (records !== null) firstBatchGuard.arrived(connection, { topic, topicId, partition, records })
+      if (firstBatchGuard.watches(connection))
+        eachEntry(topicData, (entry) => firstBatchGuard.arrived(connection, entry))
     },
 
     async handle(request, context) {
@@ -88,7 +86,9 @@ export const produce = (services: Services) =>
       return null
     },
 
-    refuse(request, errorCode) {
+    refuse(request, errorCode, { connection }) {
+      if (connection.library !== undefined)
+        eachEntry(request.topicData, (entry) => services.replicas.firstBatchGuard.refused(connection, entry, errorCode))
       if (request.acks === 0) return new CloseConnection(FAILED_WITHOUT_ACKS)
       return {
         responses: request.topicData.map(({ name, topicId, partitionData }) => ({
@@ -104,6 +104,12 @@ export const produce = (services: Services) =>
       }
     },
   })
+
+function eachEntry(topicData: ProduceRequest['topicData'], visit: (entry: ProduceEntry) => void): void {
+  for (const { name: topic, topicId, partitionData } of topicData)
+    for (const { index: partition, records } of partitionData)
+      if (records !== null) visit({ topic, topicId, partition, records })
+}
 
 interface CheckedTopics {
   readonly entries: AppendRequest['entries']

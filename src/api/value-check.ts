@@ -19,9 +19,11 @@ export async function appendChecked(
   const checking = lastChecks.get(connection)?.then(check, check) ?? check()
   lastChecks.set(connection, checking)
   const refusals = await checking
-  const refused = request.entries.flatMap(({ topic, topicId, partition }, at) => {
+  const refused = request.entries.flatMap((entry, at) => {
     const refusal = refusals[at]
-    return refusal === undefined ? [] : { ...failed(topic, topicId, partition, refusal.errorCode), ...refusal }
+    if (refusal === undefined) return []
+    services.replicas.firstBatchGuard.refused(connection, entry, refusal.errorCode)
+    return { ...failed(entry.topic, entry.topicId, entry.partition, refusal.errorCode), ...refusal }
   })
   const entries = request.entries.filter((_, at) => refusals[at] === undefined)
   return [...refused, ...(await services.replicas.append({ ...request, entries }))]

@@ -156,9 +156,10 @@ async function pass(faults: readonly ActiveFault[], run: Run, request: unknown, 
     throw new CloseConnection(fault.description)
   }
   if (fault.isHandled(handler)) await pass(others, run, parts.meant, at)
-  await bringAbout(handler, parts.meant, effect.code, ports.call)
   const code = errorInVersion(handler, effect.code, context)
+  // The handler must learn of the refusal before it gets the next pipelined request.
   const refused = refuseAsKafka(handler, parts.meant, code, context, fault.isForTopic)
+  await bringAbout(handler, parts.meant, effect.code, ports.call)
   if (parts.rest === undefined) return refused
   const answered = isAllOrNothing(handler, context)
     ? handler.refuse(parts.rest, ErrorCode.OPERATION_NOT_ATTEMPTED, context)

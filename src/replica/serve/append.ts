@@ -191,6 +191,8 @@ export class ProduceOperation implements WriteWaiter {
   #setResult(result: ProduceResult, entry: ProduceEntry, position: number): void {
     this.#results[position] = result
     if (result.errorCode === ErrorCode.NONE) return
+    const { connection } = this.#request
+    if (connection !== undefined) this.#manager.firstBatchGuard.refused(connection, entry, result.errorCode)
     const partition = this.#manager.find(entry)
     const topic = typeof partition === 'number' ? undefined : partition.topic
     this.#manager.clientTraffic.refused(topic, result.errorCode, entry.records.length)
@@ -240,11 +242,12 @@ export class ProduceOperation implements WriteWaiter {
     }
   }
 
+  /** The refusal is not OUT_OF_ORDER_SEQUENCE_NUMBER, which ends a transaction or a producer of librdkafka. */
   #appendInOrder(partition: Partition, entry: ProduceEntry, runCheck: CheckRunner): ProduceResult {
     const { connection } = this.#request
     const verdict = connection && this.#manager.firstBatchGuard.judge(connection, entry, partition)
-    if (verdict !== undefined && verdict.errorCode !== ErrorCode.NONE)
-      return { ...this.#fail(entry, verdict.errorCode, partition), errorMessage: MAY_OVERTAKE }
+    if (verdict?.mayOvertake)
+      return { ...this.#fail(entry, ErrorCode.NOT_LEADER_OR_FOLLOWER), errorMessage: MAY_OVERTAKE }
     const result = this.#appendTo(partition, entry, runCheck)
     verdict?.stored()
     return result

@@ -1,4 +1,4 @@
-import { ErrorCode } from '../../../protocol/errors.ts'
+import { type ErrorCode, isRetriable } from '../../../protocol/errors.ts'
 import { type BatchView, idempotentBatch } from '../../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { BoundedMap } from '../../base/bounded.ts'
@@ -34,8 +34,6 @@ interface Series {
   oldest: number
   last: number
   isRetried: boolean
-  /** Whether this guard has refused the oldest batch. */
-  isHeld: boolean
 }
 
 export interface FirstBatchGuardOptions {
@@ -81,7 +79,7 @@ export class FirstBatchGuard {
     const { baseSequence, producerEpoch: epoch } = batch
     let series = this.#series.get(key)
     if (series?.epoch !== epoch)
-      series = { epoch, beganMs: nowMs, lastMs: nowMs, oldest: baseSequence, last: -1, isRetried: false, isHeld: false }
+      series = { epoch, beganMs: nowMs, lastMs: nowMs, oldest: baseSequence, last: -1, isRetried: false }
     if (baseSequence <= series.last) {
       series.oldest = baseSequence
       series.isRetried = true
@@ -100,30 +98,30 @@ export class FirstBatchGuard {
     const key = this.#keyOf(sender, entry, batch)
     const series = this.#series.get(key)
     if (series?.epoch !== batch.producerEpoch) return undefined
-    return { errorCode: this.#errorOf(sender, batch, series, partition), stored: () => this.#series.delete(key) }
+    const mayOvertake =
+      batch.baseSequence > series.oldest ||
+      (batch.baseSequence > 0 && this.#mayFollowOtherLeader(sender, series, partition))
+    return { mayOvertake, stored: () => this.#series.delete(key) }
   }
 
-  #errorOf(
-    sender: Sender,
-    { baseSequence, isTransactional }: BatchView,
-    series: Series,
-    partition: Partition,
-  ): ErrorCode {
-    if (baseSequence <= series.oldest) {
-      series.isHeld = baseSequence > 0 && this.#mayFollowOtherLeader(sender, series, partition)
-      return series.isHeld ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.NONE
-    }
-    // The oldest batch may have failed for good. An abort in librdkafka hangs on a batch that it is to send again.
-    return isTransactional && !series.isHeld ? ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER : ErrorCode.NOT_LEADER_OR_FOLLOWER
+  /**
+   * Lets the batches behind one pass if librdkafka gives that one up: the abort that follows can hang on batches that it
+   * is to send again. The Java client may split the batch and send its parts.
+   */
+  refused(sender: Sender, entry: ProduceEntry, code: ErrorCode): void {
+    if (sender.library !== 'librdkafka' || isRetriable(code)) return
+    const batch = idempotentBatch(entry.records)
+    if (batch === undefined) return
+    const key = this.#keyOf(sender, entry, batch)
+    if (this.#series.get(key)?.oldest === batch.baseSequence) this.#series.delete(key)
   }
 
   /** An earlier batch may be on its way back from the former leader. Only a retry shows which batch is the oldest. */
-  #mayFollowOtherLeader({ library }: Sender, series: Series, { topic, leaderEpoch, leaderState }: Partition): boolean {
+  #mayFollowOtherLeader({ library }: Sender, series: Series, { leaderEpoch, leaderState }: Partition): boolean {
     const nowMs = this.#options.clock.monotonicMs()
     const { sinceMs } = leaderState!
-    if (nowMs - sinceMs >= NEW_LEADER_MS || this.#options.image().cluster.brokers.size < 2) return false
-    // The former leader may be that of a deleted topic. Only the Java client does not wait for its answer.
-    if (leaderEpoch === 0 && !(library === 'Java' && this.#lastDeletedIds.has(topic))) return false
+    if (leaderEpoch === 0 || nowMs - sinceMs >= NEW_LEADER_MS || this.#options.image().cluster.brokers.size < 2)
+      return false
     return !series.isRetried || nowMs - Math.max(series.beganMs, sinceMs) < SETTLE_MS[library!]!
   }
 
@@ -150,7 +148,7 @@ export class FirstBatchGuard {
 }
 
 interface Verdict {
-  readonly errorCode: ErrorCode
+  readonly mayOvertake: boolean
   stored(): void
 }
 

@@ -9,7 +9,7 @@ import { batchOf, TestBroker, valuesOf } from '../../api/harness.ts'
 import { batch, World } from '../world.ts'
 
 const { NONE, NOT_LEADER_OR_FOLLOWER: RETRY, NOT_ENOUGH_REPLICAS, UNKNOWN_TOPIC_OR_PARTITION } = ErrorCode
-const { OUT_OF_ORDER_SEQUENCE_NUMBER } = ErrorCode
+const { INVALID_RECORD, MESSAGE_TOO_LARGE } = ErrorCode
 const MINUTE_MS = 60_000
 
 const registration = (brokerId: number) => {
@@ -29,7 +29,7 @@ async function start({ library = 'Java' as Library, leaderEpoch = 0, brokers = [
     {
       host = '10.0.0.1',
       port = 1,
-      isTransactional = false,
+
       topic = 't',
       topicId = ZERO_UUID,
       producerId = 7,
@@ -37,7 +37,7 @@ async function start({ library = 'Java' as Library, leaderEpoch = 0, brokers = [
     } = {},
   ) => {
     const connection = { library, remote: { host, port } }
-    const records = batch([`${baseSequence}`], { producerId, producerEpoch, baseSequence, isTransactional })
+    const records = batch([`${baseSequence}`], { producerId, producerEpoch, baseSequence })
     const entry = { topic, topicId, partition: 0, records }
     world.replicas.firstBatchGuard.arrived(connection, entry)
     return async () => {
@@ -85,7 +85,7 @@ t.test('batches that arrive before their first is appended need no retry', async
 })
 
 t.test('a forgotten producer goes on without a retry, unless the leader is new', async (t) => {
-  for (const options of [{ brokers: [1] }, { library: 'librdkafka' as const }]) {
+  for (const options of [{}, { library: 'librdkafka' as const }]) {
     const { arrive, send, createAgain } = await start(options)
     t.same(await send([0, 1]), [NONE, NONE])
     arrive(0, { producerId: 8 })
@@ -109,17 +109,13 @@ t.test('a new leader accepts a sequence number above 0 only as the first of a re
   t.same(await send([5, 6, 5, 6], { producerId: 8 }), [RETRY, RETRY, NONE, NONE], 'the producer was forgotten')
 })
 
-t.test("a batch for a topic's successor does not overtake one with the old id, or at the old leader", async (t) => {
-  const { world, arrive, send, createAgain } = await start({ brokers: [1] })
+t.test("a batch for a topic's successor does not overtake one with the old id", async (t) => {
+  const { world, arrive, send, createAgain } = await start()
   const old = { topicId: world.idOf('t') }
   await createAgain()
   await createAgain()
   arrive(5, old)
   t.same(await send([6, 5, 6], { topicId: world.idOf('t') }), [RETRY, NONE, NONE])
-
-  const amongOthers = await start()
-  await amongOthers.createAgain()
-  t.same(await amongOthers.send([6, 5, 6]), [RETRY, NONE, NONE])
 })
 
 t.test('a new leader gives librdkafka 250 ms to find an older batch', async (t) => {
@@ -145,15 +141,18 @@ t.test('a retry counts also on a new connection', async (t) => {
   t.same([await send([5]), await send([5], { port: 2 })], [[RETRY], [NONE]])
 })
 
-t.test(
-  'in a transaction, a batch behind a refused one is out of order, unless the guard has refused that one',
-  async (t) => {
-    const { arrive, send } = await start({ leaderEpoch: 1 })
-    arrive(0, { isTransactional: true })
-    t.same(await send([1], { isTransactional: true }), [OUT_OF_ORDER_SEQUENCE_NUMBER])
-    t.same(await send([5, 6], { isTransactional: true, producerId: 8 }), [RETRY, RETRY])
-  },
-)
+t.test('batches pass behind one that librdkafka gives up, but wait for the parts of the Java client', async (t) => {
+  for (const [library, expected] of [
+    ['librdkafka', NONE],
+    ['Java', RETRY],
+  ] as const) {
+    const { world, send } = await start({ library })
+    world.setTopicConfig('t', 'max.message.bytes', '1')
+    t.same(await send([0]), [MESSAGE_TOO_LARGE])
+    world.setTopicConfig('t', 'max.message.bytes', '1000')
+    t.same(await send([1]), [expected], library)
+  }
+})
 
 t.test('beyond its limit the guard refuses no further producer, and has room again after a minute', async (t) => {
   const { world, arrive, send } = await start({ leaderEpoch: 1 })
@@ -191,8 +190,8 @@ t.test('whichever batches are refused, a producer that retries stores all of the
 })
 
 t.test('over a socket, the guard sees an injected error, and acts only for its libraries and its key', async (t) => {
-  const play = async (broker: TestBroker, software: string, version: number) => {
-    const name = `${software}-${version}`
+  const play = async (broker: TestBroker, software: string, version: number, error = 'NOT_ENOUGH_REPLICAS') => {
+    const name = `${software}-${version}-${error}`
     const topicId = await broker.createTopic(name)
     const wire = await broker.connect(software)
     const send = async (baseSequence: number) => {
@@ -201,7 +200,7 @@ t.test('over a socket, the guard sees an injected error, and acts only for its l
       const { responses } = await wire.send(API_KEY.PRODUCE, version, { acks: -1, timeoutMs: 10_000, topicData })
       return responses[0]!.partitionResponses[0]!.errorCode
     }
-    broker.broker.faults.error('Produce', 'NOT_ENOUGH_REPLICAS', { times: 1 })
+    broker.broker.faults.error('Produce', error, { times: 1 })
     const codes = await Promise.all([0, 1].map(send))
     await Promise.all([0, 1].map(send))
     return [...codes, valuesOf((await broker.fetch(name, 0, 0)).records)]
@@ -211,6 +210,11 @@ t.test('over a socket, the guard sees an injected error, and acts only for its l
   const broker = await TestBroker.start(t)
   t.same(await play(broker, 'librdkafka', 7), guarded)
   t.same(await play(broker, 'apache-kafka-java', 13), guarded)
+  t.same(
+    await play(broker, 'librdkafka', 7, 'INVALID_RECORD'),
+    [INVALID_RECORD, NONE, ['1']],
+    'a batch that is given up',
+  )
   for (const software of ['kafkajs', 'unknown']) t.same(await play(broker, software, 7), asApacheKafka, software)
   const without = await TestBroker.start(t, { config: { 'odradek.first.batch.guard.enable': false } })
   t.same(await play(without, 'librdkafka', 7), asApacheKafka)
