@@ -1,5 +1,5 @@
-import { type ErrorCode, isRetriable } from '../../../protocol/errors.ts'
-import { type BatchView, idempotentBatch } from '../../../protocol/records/batch.ts'
+import { ErrorCode, isRetriable } from '../../../protocol/errors.ts'
+import { addToSequence, type BatchView, idempotentBatch } from '../../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { BoundedMap } from '../../base/bounded.ts'
 import type { ClientConnection, Library } from '../../base/request.ts'
@@ -14,6 +14,8 @@ import type { PartitionName, ProduceEntry } from '../types.ts'
  * long a new leader keeps refusing: another thread of librdkafka may still be putting the oldest batch back in the queue.
  */
 const SETTLE_MS: Readonly<Partial<Record<Library, number>>> = { Java: 0, librdkafka: 250 }
+/** librdkafka sends a batch again after these too, although the protocol calls them final. */
+const ALSO_RETRIED: readonly ErrorCode[] = [ErrorCode.BROKER_NOT_AVAILABLE, ErrorCode.UNKNOWN_PRODUCER_ID]
 /** Clients may write to a former leader until they renew their metadata, by default every 5 minutes. */
 const NEW_LEADER_MS = 600_000
 /** Beyond this limit, further producers are not guarded. */
@@ -105,15 +107,16 @@ export class FirstBatchGuard {
   }
 
   /**
-   * Lets the batches behind one pass if librdkafka gives that one up: the abort that follows can hang on batches that it
-   * is to send again. The Java client may split the batch and send its parts.
+   * Makes the next batch the oldest if librdkafka gives one up: the abort that follows can hang on batches that it is to
+   * send again. The Java client may split the batch and send its parts.
    */
   refused(sender: Sender, entry: ProduceEntry, code: ErrorCode): void {
-    if (sender.library !== 'librdkafka' || isRetriable(code)) return
+    if (sender.library !== 'librdkafka' || isRetriable(code) || ALSO_RETRIED.includes(code)) return
     const batch = idempotentBatch(entry.records)
     if (batch === undefined) return
-    const key = this.#keyOf(sender, entry, batch)
-    if (this.#series.get(key)?.oldest === batch.baseSequence) this.#series.delete(key)
+    const series = this.#series.get(this.#keyOf(sender, entry, batch))
+    if (series?.epoch === batch.producerEpoch && series.oldest === batch.baseSequence)
+      series.oldest = addToSequence(batch.lastSequence, 1)
   }
 
   /** An earlier batch may be on its way back from the former leader. Only a retry shows which batch is the oldest. */

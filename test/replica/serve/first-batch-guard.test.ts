@@ -26,15 +26,7 @@ async function start({ library = 'Java' as Library, leaderEpoch = 0, brokers = [
   /** Lets a batch arrive, and returns what appends it. Without that call, the batch was refused on its way. */
   const arrive = (
     baseSequence: number,
-    {
-      host = '10.0.0.1',
-      port = 1,
-
-      topic = 't',
-      topicId = ZERO_UUID,
-      producerId = 7,
-      producerEpoch = 0,
-    } = {},
+    { host = '10.0.0.1', port = 1, topic = 't', topicId = ZERO_UUID, producerId = 7, producerEpoch = 0 } = {},
   ) => {
     const connection = { library, remote: { host, port } }
     const records = batch([`${baseSequence}`], { producerId, producerEpoch, baseSequence })
@@ -154,6 +146,15 @@ t.test('batches pass behind one that librdkafka gives up, but wait for the parts
   }
 })
 
+t.test('the batch behind one that is given up is not overtaken either', async (t) => {
+  const { world, arrive, send } = await start({ library: 'librdkafka' })
+  const [first, , third] = [0, 1, 2].map((sequence) => arrive(sequence))
+  world.setTopicConfig('t', 'max.message.bytes', '1')
+  t.equal(await first!(), MESSAGE_TOO_LARGE)
+  world.setTopicConfig('t', 'max.message.bytes', '1000')
+  t.same([await third!(), ...(await send([1, 2]))], [RETRY, NONE, NONE])
+})
+
 t.test('beyond its limit the guard refuses no further producer, and has room again after a minute', async (t) => {
   const { world, arrive, send } = await start({ leaderEpoch: 1 })
   t.same(await send([5]), [RETRY])
@@ -215,6 +216,11 @@ t.test('over a socket, the guard sees an injected error, and acts only for its l
     [INVALID_RECORD, NONE, ['1']],
     'a batch that is given up',
   )
+  t.same(await play(broker, 'librdkafka', 7, 'BROKER_NOT_AVAILABLE'), [
+    ErrorCode.BROKER_NOT_AVAILABLE,
+    RETRY,
+    ['0', '1'],
+  ])
   for (const software of ['kafkajs', 'unknown']) t.same(await play(broker, software, 7), asApacheKafka, software)
   const without = await TestBroker.start(t, { config: { 'odradek.first.batch.guard.enable': false } })
   t.same(await play(without, 'librdkafka', 7), asApacheKafka)
