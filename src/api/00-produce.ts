@@ -26,10 +26,11 @@ import { transactionalBatch } from '../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { pushed } from '../base/short-lists.ts'
 import { REGISTRY_CLIENT_ID } from '../clients/identity.ts'
-import type { AppendRequest, ProduceEntry, ProduceResult } from '../replica/types.ts'
+import type { AppendRequest, ProduceResult } from '../replica/types.ts'
 import { demand, type Right, rightTo } from './authorize.ts'
 import { withExpectedOffset } from './conditional-append.ts'
 import { failed } from './failed-produce.ts'
+import { noteArrival, noteRefusal } from './first-batches.ts'
 import { CloseConnection, handlerFor, type RequestContext } from './handler.ts'
 import { isInternalTopic } from './internal-topics.ts'
 import { produceResponse } from './produce-response.ts'
@@ -48,11 +49,7 @@ export const produce = (services: Services) =>
     pipelined: true,
     reusesRequestBuffer: true,
 
-    arrived({ topicData }, { connection }) {
-      const { firstBatchGuard } = services.replicas
-      if (firstBatchGuard.watches(connection))
-        eachEntry(topicData, (entry) => firstBatchGuard.arrived(connection, entry))
-    },
+    arrived: (request, context) => noteArrival(services, request, context),
 
     async handle(request, context) {
       const { acks, timeoutMs, topicData } = request
@@ -86,9 +83,8 @@ export const produce = (services: Services) =>
       return null
     },
 
-    refuse(request, errorCode, { connection }) {
-      if (connection.library !== undefined)
-        eachEntry(request.topicData, (entry) => services.replicas.firstBatchGuard.refused(connection, entry, errorCode))
+    refuse(request, errorCode, context) {
+      noteRefusal(services, request, context, errorCode)
       if (request.acks === 0) return new CloseConnection(FAILED_WITHOUT_ACKS)
       return {
         responses: request.topicData.map(({ name, topicId, partitionData }) => ({
@@ -104,12 +100,6 @@ export const produce = (services: Services) =>
       }
     },
   })
-
-function eachEntry(topicData: ProduceRequest['topicData'], visit: (entry: ProduceEntry) => void): void {
-  for (const { name: topic, topicId, partitionData } of topicData)
-    for (const { index: partition, records } of partitionData)
-      if (records !== null) visit({ topic, topicId, partition, records })
-}
 
 interface CheckedTopics {
   readonly entries: AppendRequest['entries']
