@@ -16,6 +16,8 @@ const ONCE = { topic: 'orders', times: 1 }
 /** Long enough for the next batches to be sent meanwhile. */
 const HELD_MS = 300
 const HELD_AT_OLD_LEADER_MS = 2000
+/** About one burst in six has batches for both the deleted topic and its successor. */
+const RESETS = 10
 const STALL = path('target/stall.so')
 
 const numbered = (prefix, length = 20) => Array.from({ length }, (_, index) => `${prefix}${index}`)
@@ -88,7 +90,21 @@ const CASES = {
     isFor: (library) => GUARDED.includes(library),
     async play(broker, send) {
       await send(numbered('old'))
+      for (let round = 0; round < RESETS; round++) {
+        await broker.reset()
+        await assertStored(broker, await send(numbered(`v${round}-`)))
+      }
+    },
+  },
+
+  'a client that knows the new topic needs no retry': {
+    isFor: (library) => GUARDED.includes(library),
+    async play(broker, send) {
+      await send(numbered('old'))
       await broker.reset()
+      await nextMetadata(broker)
+      // The second request shows that the client has read the answer to the first.
+      await nextMetadata(broker)
       await assertStored(broker, await send(numbered('v')))
       assert.equal(refusals(broker), 0)
     },
