@@ -331,16 +331,17 @@ export function* batches(buffer: Buffer, start = 0, end = buffer.length): Genera
   }
 }
 
+const firstHeader = (records: Buffer): BatchView | undefined =>
+  records.length < BATCH_OVERHEAD ? undefined : new BatchView(records, 0, records.length)
+
 /** Returns the batch at the start of `records` if it has a producer id. Reads only the header. */
 export function idempotentBatch(records: Buffer): BatchView | undefined {
-  if (records.length < BATCH_OVERHEAD) return undefined
-  const batch = new BatchView(records, 0, records.length)
-  return batch.hasProducerId ? batch : undefined
+  const batch = firstHeader(records)
+  return batch?.hasProducerId ? batch : undefined
 }
 
 /** Returns the batch at the start of `records` if it belongs to a transaction. Reads only the header. */
 export function transactionalBatch(records: Buffer): BatchView | undefined {
-  if (records.length < BATCH_OVERHEAD) return undefined
-  const batch = new BatchView(records, 0, records.length)
-  return batch.isTransactional ? batch : undefined
+  const batch = firstHeader(records)
+  return batch?.isTransactional ? batch : undefined
 }

@@ -190,6 +190,7 @@ export class ReplicaManager {
     })
     this.firstBatchGuard = new FirstBatchGuard({
       clock,
+      logger: options.logger,
       isEnabled: () => config['odradek.first.batch.guard.enable'],
       image: () => this.#newestImage(),
       find: (name) => this.find(name),

@@ -2,6 +2,7 @@ import { ErrorCode, isRetriable } from '../../../protocol/errors.ts'
 import { addToSequence, type BatchView, idempotentBatch } from '../../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { BoundedMap } from '../../base/bounded.ts'
+import type { Logger } from '../../base/logger.ts'
 import type { ClientConnection, Library } from '../../base/request.ts'
 import type { Clock } from '../../base/time.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
@@ -23,6 +24,10 @@ export const MAX_SERIES = 5000
 const SERIES_MS = 60_000
 const MAX_DELETED_TOPICS = 2000
 
+const AT_LIMIT =
+  `the first batches of ${MAX_SERIES} pairs of producer and partition are not stored yet, so further ones are not ` +
+  'guarded; if one of those is refused, a later batch can overtake it, as in Apache Kafka'
+
 export const MAY_OVERTAKE = 'An earlier batch of this producer may still be missing. Send again, from the oldest batch.'
 
 export type Sender = Pick<ClientConnection, 'library' | 'remote'>
@@ -40,6 +45,7 @@ interface Series {
 
 export interface FirstBatchGuardOptions {
   readonly clock: Clock
+  readonly logger: Logger
   isEnabled(): boolean
   image(): MetadataImage
   find(name: PartitionName): Partition | number
@@ -74,7 +80,7 @@ export class FirstBatchGuard {
     const batch = idempotentBatch(entry.records)
     if (batch === undefined || entry.topic.length > MAX_NAME_LENGTH) return
     const partition = this.#options.find(entry)
-    if (typeof partition !== 'number' && knows(partition, batch)) return
+    if (typeof partition !== 'number' && partition.log.producers.knows(batch.producerId)) return
     const nowMs = this.#options.clock.monotonicMs()
     this.#expire(nowMs)
     const key = this.#keyOf(sender, entry, batch)
@@ -90,13 +96,14 @@ export class FirstBatchGuard {
     series.lastMs = nowMs
     this.#series.delete(key)
     if (this.#series.size < MAX_SERIES) this.#series.set(key, series)
+    else this.#options.logger.warn(AT_LIMIT)
   }
 
   /** Returns undefined for a batch that is not guarded. Call `stored` once a batch that may pass is in the log. */
   judge(sender: Sender, entry: ProduceEntry, partition: Partition): Verdict | undefined {
     if (this.#series.size === 0) return undefined
     const batch = idempotentBatch(entry.records)
-    if (batch === undefined || knows(partition, batch)) return undefined
+    if (batch === undefined || partition.log.producers.knows(batch.producerId)) return undefined
     const key = this.#keyOf(sender, entry, batch)
     const series = this.#series.get(key)
     if (series?.epoch !== batch.producerEpoch) return undefined
@@ -154,5 +161,3 @@ interface Verdict {
   readonly mayOvertake: boolean
   stored(): void
 }
-
-const knows = ({ log }: Partition, { producerId }: BatchView): boolean => log.producers.producers.has(producerId)

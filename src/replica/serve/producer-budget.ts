@@ -71,7 +71,7 @@ export class ProducerBudget {
   refusalOf(partition: Partition, records: Buffer, client: Spender): string | undefined {
     const { level } = this.#options.memory
     const batch = level < WATCHED_LEVEL ? undefined : idempotentBatch(records)
-    if (batch === undefined || partition.log.producers.producers.has(batch.producerId)) return undefined
+    if (batch === undefined || partition.log.producers.knows(batch.producerId)) return undefined
     const { producerId } = batch
     const key = `${producerId} ${partition.index} ${partition.topic}`
     if (batch.baseSequence > 0) return this.#refused.get(key) && REFUSAL

@@ -3,6 +3,7 @@ import t from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import { silentLogger } from '../../../src/base/logger.ts'
 import type { Library } from '../../../src/base/request.ts'
 import { MAX_SERIES } from '../../../src/replica/serve/first-batch-guard.ts'
 import { batchOf, TestBroker, valuesOf } from '../../api/harness.ts'
@@ -20,7 +21,8 @@ const registration = (brokerId: number) => {
 
 /** Starts one of `brokers`. With a `leaderEpoch` above 0, its topic `t` has had another leader. */
 async function start({ library = 'Java' as Library, leaderEpoch = 0, brokers = [1, 2] } = {}) {
-  const world = await World.start()
+  const warnings: string[] = []
+  const world = await World.start({ logger: { ...silentLogger, warn: (line) => void warnings.push(line) } })
   world.apply(...brokers.map(registration))
   world.createTopic('t', { leaderEpoch })
   /** Lets a batch arrive, and returns what appends it. Without that call, the batch was refused on its way. */
@@ -48,7 +50,7 @@ async function start({ library = 'Java' as Library, leaderEpoch = 0, brokers = [
     await world.time.settle()
     world.createTopic('t')
   }
-  return { world, arrive, send, createAgain }
+  return { world, arrive, send, createAgain, warnings }
 }
 
 t.test('batches behind a refused first batch are refused too, until that one is stored', async (t) => {
@@ -164,6 +166,16 @@ t.test('beyond its limit the guard refuses no further producer, and has room aga
   for (let id = 0; id < 2; id++) arrive(0, { producerId: 100 + id })
   await world.time.run(MINUTE_MS)
   t.same(await send([5], { producerId: 9 }), [RETRY])
+})
+
+t.test('the guard warns once it is beyond its limit, for which stored first batches do not count', async (t) => {
+  const { arrive, send, warnings } = await start()
+  for (let id = 1; id < MAX_SERIES; id++) arrive(0, { producerId: 1000 + id })
+  for (const producerId of [1, 2, 3]) t.same(await send([0, 1], { producerId }), [NONE, NONE])
+  for (const sequence of [0, 1, 0]) arrive(sequence, { producerId: 4 })
+  t.same(warnings, [])
+  arrive(0, { producerId: 5 })
+  t.match(warnings, [/^the first batches of 5000 pairs .* further ones are not guarded/])
 })
 
 t.test('whichever batches are refused, a producer that retries stores all of them in order', async (t) => {

@@ -87,6 +87,10 @@ export class ProducerState {
     return this.#producers
   }
 
+  knows(producerId: number): boolean {
+    return this.#producers.has(producerId)
+  }
+
   /** Returns the earlier batch of which this batch is a duplicate, or undefined if there is none. */
   findDuplicate(batch: BatchView): ProducerBatch | undefined {
     return this.#producers
