@@ -56,7 +56,10 @@ export interface Faults {
     error: CheckedName<Name, ErrorName>,
     options?: FaultOptions,
   ): Fault
-  /** Delays the requests of an API by `delayMs` before they are handled. */
+  /**
+   * Delays the requests of an API by `delayMs` before they are handled. A connection's later writes to the same
+   * partition wait behind a delayed Produce request.
+   */
   delay<Api extends string>(api: CheckedName<Api, ApiName>, delayMs: number, options?: FaultOptions): Fault
   /** When a request of this API arrives, makes the broker close the client's connection instead of responding. */
   disconnect<Api extends string>(api: CheckedName<Api, ApiName>, options?: FaultOptions): Fault

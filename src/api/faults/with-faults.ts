@@ -1,8 +1,10 @@
+import { ProduceRequest } from '../../../protocol/api/00-produce.ts'
 import { encodeRequest } from '../dispatch/forwarding.ts'
 import type { Respond } from '../dispatch/respond.ts'
 import type { Services } from '../services.ts'
 import type { Call } from './consequences.ts'
 import type { FaultPorts, InjectedFaults, Run } from './faults.ts'
+import { ProduceOrder } from './produce-order.ts'
 
 /** Wraps `respond`, so that the faults that a test has injected apply to each request. */
 export function withFaults(unpaused: Respond, faults: InjectedFaults, services: Services, call: Call): Respond {
@@ -13,8 +15,9 @@ export function withFaults(unpaused: Respond, faults: InjectedFaults, services: 
       String(name || topic || services.image().topics.byId.get(String(topicId))?.name),
     call,
   }
+  const order = new ProduceOrder()
   return (decoded) => {
-    if (faults.isEmpty) return respond(decoded)
+    if (faults.isEmpty && order.isEmpty) return respond(decoded)
     const { incoming } = decoded
     const run: Run = (handler, request, context) => {
       // Requests are forwarded to the controller as raw bytes, so a request must be encoded again if a fault has
@@ -23,6 +26,9 @@ export function withFaults(unpaused: Respond, faults: InjectedFaults, services: 
       const frame = isIntact ? incoming.frame : encodeRequest(handler, incoming.header, request)
       return respond({ handler, request, incoming: { ...incoming, frame }, context })
     }
-    return faults.apply(run, decoded.handler, decoded.request, decoded.context, ports)
+    const { handler, request, context } = decoded
+    const apply = (next: Run) => faults.apply(next, handler, request, context, ports)
+    if (handler.key !== ProduceRequest.key) return apply(run)
+    return order.keep(context.connection, request as ProduceRequest, run, apply)
   }
 }
