@@ -22,8 +22,8 @@ const STALL = path('target/stall.so')
 
 const numbered = (prefix, length = 20) => Array.from({ length }, (_, index) => `${prefix}${index}`)
 const isOfOrders = ({ topic }) => topic === 'orders'
-const refusals = ({ activity }) =>
-  activity.requests({ api: 'Produce' }).filter(({ error }) => error === 'NOT_LEADER_OR_FOLLOWER').length
+const refusals = ({ activity }, name = 'NOT_LEADER_OR_FOLLOWER') =>
+  activity.requests({ api: 'Produce' }).filter(({ error }) => error === name).length
 
 async function assertStored(nodes, outcomes) {
   assert.deepEqual(
@@ -53,10 +53,13 @@ function nextMetadata({ activity }) {
 const CASES = {
   'a first batch is refused': {
     async play(broker, send) {
-      broker.faults.delay('Produce', HELD_MS, ONCE)
+      // If only the first batch were delayed, the second would get the error.
+      const delay = broker.faults.delay('Produce', HELD_MS, { topic: 'orders' })
       const fault = broker.faults.error('Produce', 'NOT_ENOUGH_REPLICAS', ONCE)
-      await assertStored(broker, await send(numbered('v')))
-      assert.equal(fault.hits, 1)
+      const outcomes = send(numbered('v'))
+      await fault.hit()
+      delay.remove()
+      await assertStored(broker, await outcomes)
     },
   },
 
@@ -86,6 +89,22 @@ const CASES = {
     },
   },
 
+  'a first batch is too large for a new leader, and its transaction is aborted': {
+    isCluster: true,
+    isFor: (library, kind) => library === 'librdkafka' && kind === 'transactional',
+    async play(cluster, send, producers) {
+      await moveLeader(cluster)
+      cluster.faults.delay('Produce', HELD_MS, ONCE)
+      const outcomes = send(['large', ...numbered('v', 3), 'then'])
+      // If librdkafka aborts before it has read all answers, it waits for message.timeout.ms.
+      await eventually('the first batch is refused', () => refusals(cluster, 'MESSAGE_TOO_LARGE') > 0)
+      await nextMetadata(cluster)
+      producers.goOn()
+      assert.match((await outcomes)[0].outcome, /^failed/)
+      await assertStored(cluster, await send(numbered('next')))
+    },
+  },
+
   'the topic is created again': {
     isFor: (library) => GUARDED.includes(library),
     async play(broker, send) {
@@ -103,7 +122,7 @@ const CASES = {
       await send(numbered('old'))
       await broker.reset()
       await nextMetadata(broker)
-      // The second request shows that the client has read the answer to the first.
+      // The second request shows that the Java client has read the answer to the first.
       await nextMetadata(broker)
       await assertStored(broker, await send(numbered('v')))
       assert.equal(refusals(broker), 0)
@@ -145,6 +164,7 @@ for (const library of Object.keys(COMMANDS))
 
 scenario('librdkafka, idempotent: a thread stalls with the first batch from the old leader', ({ note }) => {
   if (!existsSync(STALL)) throw new Skip('it needs Linux and a C compiler')
-  const env = { LD_PRELOAD: STALL, RDKAFKA_DEBUG: 'msg' }
+  // The stall outlasts a retry, and stays far below the guard's 250 ms, also on a busy machine.
+  const env = { LD_PRELOAD: STALL, RDKAFKA_DEBUG: 'msg', RETRY_BACKOFF_MS: '10' }
   return play(CASES['a first batch is at the old leader'], 'librdkafka', 'idempotent', note, env)
 })

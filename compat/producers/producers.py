@@ -21,6 +21,7 @@ class Librdkafka:
             "topic.metadata.refresh.interval.ms": 100,
             "metadata.max.age.ms": 60000,
             "transactional.id": transactional_id,
+            "retry.backoff.ms": os.environ.get("RETRY_BACKOFF_MS"),
             "debug": os.environ.get("RDKAFKA_DEBUG"),
         }
         self.producer = Producer({key: value for key, value in config.items() if value is not None})
@@ -102,10 +103,13 @@ def send(name, topic, values):
             sys.stdin.readline()
         else:
             waits[value] = client.send(topic, b"x" * 200_000 if value == "large" else value.encode())
-    outcomes = {value: outcome_of(wait) for value, wait in waits.items()}
     if is_transactional:
-        client.producer.commit_transaction()
-    return outcomes
+        try:
+            client.producer.commit_transaction()
+        except Exception:
+            client.producer.abort_transaction()
+            raise
+    return {value: outcome_of(wait) for value, wait in waits.items()}
 
 
 for line in sys.stdin:

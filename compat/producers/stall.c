@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define STALL_US 130000
+#define STALL_US 50000
 
 int vsnprintf(char *text, size_t size, const char *format, va_list values) {
   static int has_stalled;

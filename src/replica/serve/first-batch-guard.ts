@@ -23,10 +23,11 @@ const NEW_LEADER_MS = 600_000
 export const MAX_SERIES = 5000
 const SERIES_MS = 60_000
 const MAX_DELETED_TOPICS = 2000
+const NEVER = Number.NEGATIVE_INFINITY
 
-const AT_LIMIT =
-  `the first batches of ${MAX_SERIES} pairs of producer and partition are not stored yet, so further ones are not ` +
-  'guarded; if one of those is refused, a later batch can overtake it, as in Apache Kafka'
+const UNCHECKED =
+  `over ${MAX_SERIES} pairs of producer and partition were waiting for their first batch, too many to guard; a batch ` +
+  "is now accepted that may overtake its producer's first, as in Apache Kafka"
 
 export const MAY_OVERTAKE = 'An earlier batch of this producer may still be missing. Send again, from the oldest batch.'
 
@@ -41,6 +42,8 @@ interface Series {
   oldest: number
   last: number
   isRetried: boolean
+  /** The transaction can only be aborted, so the order of its batches no longer matters. */
+  isLost?: boolean
 }
 
 export interface FirstBatchGuardOptions {
@@ -61,6 +64,8 @@ export class FirstBatchGuard {
   readonly #series = new Map<string, Series>()
   readonly #namesOfDeletedIds = new BoundedMap<string, string>(MAX_DELETED_TOPICS)
   readonly #lastDeletedIds = new BoundedMap<string, string>(MAX_DELETED_TOPICS)
+  #fullMs = NEVER
+  #warnedMs = NEVER
 
   constructor(options: FirstBatchGuardOptions) {
     this.#options = options
@@ -96,34 +101,48 @@ export class FirstBatchGuard {
     series.lastMs = nowMs
     this.#series.delete(key)
     if (this.#series.size < MAX_SERIES) this.#series.set(key, series)
-    else this.#options.logger.warn(AT_LIMIT)
+    else this.#fullMs = nowMs
   }
 
-  /** Returns undefined for a batch that is not guarded. Call `stored` once a batch that may pass is in the log. */
+  /** Returns undefined for a batch that needs no guard. Call `stored` once a batch that may pass is in the log. */
   judge(sender: Sender, entry: ProduceEntry, partition: Partition): Verdict | undefined {
-    if (this.#series.size === 0) return undefined
+    if (this.#series.size === 0 && this.#fullMs === NEVER) return undefined
     const batch = idempotentBatch(entry.records)
     if (batch === undefined || partition.log.producers.knows(batch.producerId)) return undefined
     const key = this.#keyOf(sender, entry, batch)
     const series = this.#series.get(key)
-    if (series?.epoch !== batch.producerEpoch) return undefined
     const mayOvertake =
-      batch.baseSequence > series.oldest ||
-      (batch.baseSequence > 0 && this.#mayFollowOtherLeader(sender, series, partition))
-    return { mayOvertake, stored: () => this.#series.delete(key) }
+      series?.epoch === batch.producerEpoch &&
+      !series.isLost &&
+      (batch.baseSequence > series.oldest ||
+        (batch.baseSequence > 0 && this.#mayFollowOtherLeader(sender, series, partition)))
+    const stored = () => {
+      this.#series.delete(key)
+      if (batch.baseSequence > 0 && !series?.isRetried && this.watches(sender)) this.#warnIfWasFull()
+    }
+    return { mayOvertake, stored }
   }
 
   /**
-   * Makes the next batch the oldest if librdkafka gives one up: the abort that follows can hang on batches that it is to
-   * send again. The Java client may split the batch and send its parts.
+   * Makes the next batch the oldest if librdkafka gives one up. In a transaction it stops guarding: the abort that follows
+   * would drop the batches that are to be sent again, and then hang or leave a fatal gap in the sequence numbers. The
+   * Java client may split the batch and send its parts.
    */
   refused(sender: Sender, entry: ProduceEntry, code: ErrorCode): void {
     if (sender.library !== 'librdkafka' || isRetriable(code) || ALSO_RETRIED.includes(code)) return
     const batch = idempotentBatch(entry.records)
     if (batch === undefined) return
     const series = this.#series.get(this.#keyOf(sender, entry, batch))
-    if (series?.epoch === batch.producerEpoch && series.oldest === batch.baseSequence)
-      series.oldest = addToSequence(batch.lastSequence, 1)
+    if (series?.epoch !== batch.producerEpoch) return
+    if (batch.isTransactional) series.isLost = true
+    else if (series.oldest === batch.baseSequence) series.oldest = addToSequence(batch.lastSequence, 1)
+  }
+
+  #warnIfWasFull(): void {
+    const nowMs = this.#options.clock.monotonicMs()
+    if (nowMs - this.#fullMs >= SERIES_MS || nowMs - this.#warnedMs < SERIES_MS) return
+    this.#warnedMs = nowMs
+    this.#options.logger.warn(UNCHECKED)
   }
 
   /** An earlier batch may be on its way back from the former leader. Only a retry shows which batch is the oldest. */

@@ -157,6 +157,31 @@ t.test('the batch behind one that is given up is not overtaken either', async (t
   t.same([await third!(), ...(await send([1, 2]))], [RETRY, NONE, NONE])
 })
 
+t.test('a transaction that librdkafka must abort is not guarded any more, also at a new leader', async (t) => {
+  for (const [library, isTransactional, code, mayOvertake] of [
+    ['librdkafka', true, MESSAGE_TOO_LARGE, false],
+    ['librdkafka', true, NOT_ENOUGH_REPLICAS, true],
+    ['librdkafka', false, MESSAGE_TOO_LARGE, true],
+    ['Java', true, MESSAGE_TOO_LARGE, true],
+  ] as const) {
+    const { world } = await start({ leaderEpoch: 1 })
+    const guard = world.replicas.firstBatchGuard
+    const sender = { library, remote: { host: '10.0.0.1', port: 1 } }
+    const arrive = (baseSequence: number, producerEpoch = 0) => {
+      const records = batch(['v'], { producerId: 7, producerEpoch, baseSequence, isTransactional })
+      const entry = { topic: 't', topicId: ZERO_UUID, partition: 0, records }
+      guard.arrived(sender, entry)
+      return entry
+    }
+    const judge = (entry: ReturnType<typeof arrive>) =>
+      guard.judge(sender, entry, world.replicas.find(entry) as never)!.mayOvertake
+    guard.refused(sender, arrive(0), code)
+    t.equal(judge(arrive(1)), mayOvertake, `${library}, ${isTransactional}, ${code}`)
+    arrive(0, 1)
+    t.ok(judge(arrive(1, 1)), 'the next epoch is guarded')
+  }
+})
+
 t.test('beyond its limit the guard refuses no further producer, and has room again after a minute', async (t) => {
   const { world, arrive, send } = await start({ leaderEpoch: 1 })
   t.same(await send([5]), [RETRY])
@@ -168,14 +193,23 @@ t.test('beyond its limit the guard refuses no further producer, and has room aga
   t.same(await send([5], { producerId: 9 }), [RETRY])
 })
 
-t.test('the guard warns once it is beyond its limit, for which stored first batches do not count', async (t) => {
-  const { arrive, send, warnings } = await start()
-  for (let id = 1; id < MAX_SERIES; id++) arrive(0, { producerId: 1000 + id })
-  for (const producerId of [1, 2, 3]) t.same(await send([0, 1], { producerId }), [NONE, NONE])
-  for (const sequence of [0, 1, 0]) arrive(sequence, { producerId: 4 })
+t.test('beyond its limit the guard warns once a minute, and only of a batch that may overtake', async (t) => {
+  const { world, arrive, send, warnings } = await start()
+  const fill = () => {
+    for (let id = 0; id < MAX_SERIES; id++) arrive(0, { producerId: 1000 + id })
+  }
+  t.same(await send([5], { producerId: 1 }), [NONE], 'a forgotten producer below the limit')
+  fill()
+  t.same(await send([0, 1], { producerId: 2 }), [NONE, NONE], 'a first batch beyond the limit')
   t.same(warnings, [])
-  arrive(0, { producerId: 5 })
-  t.match(warnings, [/^the first batches of 5000 pairs .* further ones are not guarded/])
+  for (const producerId of [3, 4]) await send([1], { producerId })
+  t.match(warnings, { length: 1, 0: /^over 5000 pairs .* may overtake/ })
+  await world.time.run(MINUTE_MS)
+  await send([5], { producerId: 5 })
+  t.equal(warnings.length, 1)
+  fill()
+  await send([1], { producerId: 6 })
+  t.equal(warnings.length, 2)
 })
 
 t.test('whichever batches are refused, a producer that retries stores all of them in order', async (t) => {
