@@ -10,9 +10,14 @@ t.test(
     const order = new ProduceOrder()
     const [connection, other] = [{}, {}]
     const handled: string[] = []
-    const write = (name: string, indexes: number[], applyFaults = async (run: any) => run(), from = connection) => {
+    const write = (
+      name: string,
+      indexes: number[],
+      applyFaults = async (run: () => unknown) => run(),
+      from = connection,
+    ) => {
       const topicData = [{ name: 'a', partitionData: indexes.map((index) => ({ index })) }]
-      return order.keep(from, { topicData } as never, () => handled.push(name), applyFaults)
+      return order.keep(from, { topicData } as never, () => handled.push(name), applyFaults as never)
     }
     let endDelay!: (value?: unknown) => void
     const delay = new Promise((resolve) => (endDelay = resolve))
