@@ -20,11 +20,11 @@ export class ProduceOrder {
   /** Calls `applyFaults` at once, with a form of `run` that waits for the request's turn. */
   keep(
     connection: object,
-    { topicData }: ProduceRequest,
+    request: ProduceRequest,
     run: Run,
     applyFaults: (run: Run) => Promise<unknown>,
   ): Promise<unknown> {
-    const partitions = topicData.flatMap(({ name, topicId, partitionData }) =>
+    const partitions = request.topicData.flatMap(({ name, topicId, partitionData }) =>
       partitionData.map(({ index }) => `${index} ${name || topicId}`),
     )
     const all = this.#held.get(connection) ?? new Set()
@@ -36,10 +36,11 @@ export class ProduceOrder {
       if (all.delete(held) && all.size === 0) this.#held.delete(connection)
       release()
     }
-    const runInTurn: Run = async (...args) => {
+    const runInTurn: Run = async (handler, part, context) => {
       if (earlier.length > 0) await Promise.all(earlier.map(({ released }) => released))
-      end()
-      return run(...args)
+      // A fault may split the request, and run its other part later.
+      if (part === request) end()
+      return run(handler, part, context)
     }
     return applyFaults(runInTurn).finally(end)
   }
