@@ -2,12 +2,15 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ProduceOrder } from '../../src/api/faults/produce-order.ts'
-import { batchOf, TestBroker, valuesOf, type Wire } from './harness.ts'
+import { batchOf, requestBytes, TestBroker, valuesOf, Wire } from './harness.ts'
 
-function produce(wire: Wire, value: string, topics = ['a']) {
+function requestOf(value: string, topics: string[], acks: number) {
   const topicData = topics.map((name) => ({ name, partitionData: [{ index: 0, records: batchOf([value]) }] }))
-  return wire.send(API_KEY.PRODUCE, 7, { acks: 1, timeoutMs: 10_000, topicData })
+  return { acks, timeoutMs: 10_000, topicData }
 }
+
+const produce = (wire: Wire, value: string, topics = ['a']) =>
+  wire.send(API_KEY.PRODUCE, 7, requestOf(value, topics, 1))
 
 t.test(
   'a held Produce request holds back later writes of its connection to its partitions, and no others',
@@ -52,18 +55,22 @@ t.test('records are stored in the order of their connection when a fault delays 
 })
 
 for (const control of ['reset', 'clear'] as const)
-  t.test(`delayed writes outlast faults.clear(), but not ${control}()`, async (t) => {
-    const broker = await TestBroker.start(t, { topics: { a: 1 } })
-    const wire = await broker.connect()
-    const { faults } = broker.broker
-    const delay = faults.delay('Produce', 3_600_000)
-    const writes = ['0', '1'].map((value) => produce(wire, value))
-    await delay.hit(2)
-    faults.clear()
-    t.same(await broker.broker.messages('a'), [])
-    await broker.broker[control]()
-    await Promise.all([...writes, produce(wire, 'next')])
-    t.match(await broker.broker.messages('a'), { length: 1, 0: { value: 'next' } })
+  t.test(`writes behind a delayed one outlast faults.clear(), but not ${control}()`, async (t) => {
+    const { broker } = await TestBroker.start(t, { topics: { a: 1, b: 1 } })
+    const wire = await Wire.open(broker.port)
+    t.teardown(() => wire.close())
+    const write = (value: string, topic = 'a') =>
+      wire.write(requestBytes(API_KEY.PRODUCE, 7, requestOf(value, [topic], 0)))
+    broker.faults.delay('Produce', 3_600_000, { times: 1 })
+    for (const value of ['delayed', 'behind']) write(value)
+    write('free', 'b')
+    await broker.waitForMessages('b', 1)
+    broker.faults.clear()
+    t.same(await broker.messages('a'), [])
+    await broker[control]()
+    write('next')
+    t.match(await broker.waitForMessages('a', 1), [{ value: 'next' }])
+    t.equal((await broker.messages('a')).length, 1)
   })
 
 t.test('no write overtakes the second part of a delayed request that a fault splits', async (t) => {

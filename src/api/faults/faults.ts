@@ -1,7 +1,8 @@
 import { API_TABLE } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { nearestName } from '../../base/nearest-name.ts'
-import { endOfTurn, type Timers } from '../../base/time.ts'
+import type { Timers } from '../../base/time.ts'
+import { pause } from '../../base/time.ts'
 import { noSuch } from '../../base/words.ts'
 import { CloseConnection, type Handler, type RequestContext } from '../handler.ts'
 import { ActiveFault, type Wait } from './active-fault.ts'
@@ -11,6 +12,7 @@ import type { Fault, FaultOptions, Faults } from './fault.ts'
 import { checkFaultOptions } from './fault-options.ts'
 import { isMarked } from './marked-responses.ts'
 import { isAllOrNothing, refuseAsKafka } from './partial-errors.ts'
+import { ProduceOrder } from './produce-order.ts'
 import { isSharePartitionError, withShareError } from './share-errors.ts'
 import { atOnce, FETCH_SESSION_ENDED, mergeResponses, type NameOf, withoutFetchSession } from './split-request.ts'
 
@@ -41,7 +43,6 @@ interface Situation {
   readonly handler: Handler
   readonly context: RequestContext
   readonly ports: FaultPorts
-  delay(ms: number): Promise<void>
 }
 
 /** The maximum number of faults that are remembered for look-up by id, including faults that have ended. */
@@ -51,12 +52,11 @@ const FENCING: readonly number[] = [ErrorCode.PRODUCER_FENCED, ErrorCode.INVALID
 /** Holds the faults that a test has injected, and applies them to incoming requests. */
 export class InjectedFaults implements Faults {
   readonly pause = new ClientPause()
+  readonly produceOrder = new ProduceOrder()
   #active: readonly ActiveFault[] = []
   /** The most recently injected faults, keyed by id. Includes faults that have ended. */
   readonly #known = new Map<number, ActiveFault>()
   readonly #codes = new Set<number>()
-  /** For each request that a delay holds, what ends that delay. */
-  readonly #delays = new Set<() => void>()
   readonly #listeners: FaultListeners
   #lastId = 0
 
@@ -96,25 +96,6 @@ export class InjectedFaults implements Faults {
     for (const fault of unused) this.#listeners.onUnused(fault)
   }
 
-  /** Lets the requests that delays still hold reach their handlers, so that they do not act in the next test. */
-  async endDelays(timers: Timers): Promise<void> {
-    if (this.#delays.size === 0) return
-    for (const end of this.#delays) end()
-    await endOfTurn(timers)
-  }
-
-  #delay(timers: Timers, ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const end = () => {
-        timer.cancel()
-        this.#delays.delete(end)
-        resolve()
-      }
-      const timer = timers.after(ms, end)
-      this.#delays.add(end)
-    })
-  }
-
   /** Returns whether a fault with this error code was added since the last `clear`, even if that fault has ended. */
   hasInjected(code: number): boolean {
     // Injecting PRODUCER_FENCED or INVALID_PRODUCER_EPOCH can really fence the producer, which may then get either
@@ -147,7 +128,7 @@ export class InjectedFaults implements Faults {
 
   /** Applies the matching faults to a request, and runs its handler unless a fault prevents that. */
   apply(run: Run, handler: Handler, request: unknown, context: RequestContext, ports: FaultPorts): Promise<unknown> {
-    return pass(this.#active, run, request, { handler, context, ports, delay: (ms) => this.#delay(ports.timers, ms) })
+    return pass(this.#active, run, request, { handler, context, ports })
   }
 }
 
@@ -169,7 +150,7 @@ async function pass(faults: readonly ActiveFault[], run: Run, request: unknown, 
   const parts = fault.partsOf(handler, complete, ports.nameOf)
   if (parts === undefined || !fault.strike()) return pass(others, run, complete, at)
   if (effect.kind === 'delay') {
-    await at.delay(effect.delayMs)
+    await pause(ports.timers, effect.delayMs)
     return pass(others, run, complete, at)
   }
   if (effect.kind === 'disconnect') {

@@ -1,9 +1,11 @@
 import type { ProduceRequest } from '../../../protocol/api/00-produce.ts'
+import { endOfTurn, type Timers } from '../../base/time.ts'
 import type { Run } from './faults.ts'
 
 interface Held {
   readonly partitions: ReadonlySet<string>
   readonly released: Promise<void>
+  end(): void
 }
 
 /**
@@ -30,18 +32,26 @@ export class ProduceOrder {
     const all = this.#held.get(connection) ?? new Set()
     const earlier = [...all].filter((other) => partitions.some((one) => other.partitions.has(one)))
     let release: () => void
-    const held = { partitions: new Set(partitions), released: new Promise<void>((resolve) => (release = resolve)) }
-    this.#held.set(connection, all.add(held))
+    const released = new Promise<void>((resolve) => (release = resolve))
     const end = () => {
       if (all.delete(held) && all.size === 0) this.#held.delete(connection)
       release()
     }
+    const held = { partitions: new Set(partitions), released, end }
+    this.#held.set(connection, all.add(held))
     const runInTurn: Run = async (handler, part, context) => {
-      if (earlier.length > 0) await Promise.all(earlier.map(({ released }) => released))
+      if (earlier.length > 0) await Promise.all(earlier.map((other) => other.released))
       // A fault may split the request, and run its other part later.
       if (part === request) end()
       return run(handler, part, context)
     }
     return applyFaults(runInTurn).finally(end)
+  }
+
+  /** Lets the waiting requests reach their handlers, so that they do not write in the next test. */
+  async letThrough(timers: Timers): Promise<void> {
+    if (this.isEmpty) return
+    for (const all of this.#held.values()) for (const { end } of all) end()
+    await endOfTurn(timers)
   }
 }

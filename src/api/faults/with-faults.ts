@@ -4,7 +4,6 @@ import type { Respond } from '../dispatch/respond.ts'
 import type { Services } from '../services.ts'
 import type { Call } from './consequences.ts'
 import type { FaultPorts, InjectedFaults, Run } from './faults.ts'
-import { ProduceOrder } from './produce-order.ts'
 
 /** Wraps `respond`, so that the faults that a test has injected apply to each request. */
 export function withFaults(unpaused: Respond, faults: InjectedFaults, services: Services, call: Call): Respond {
@@ -15,7 +14,7 @@ export function withFaults(unpaused: Respond, faults: InjectedFaults, services: 
       String(name || topic || services.image().topics.byId.get(String(topicId))?.name),
     call,
   }
-  const order = new ProduceOrder()
+  const order = faults.produceOrder
   return (decoded) => {
     if (faults.isEmpty && order.isEmpty) return respond(decoded)
     const { incoming } = decoded

@@ -262,7 +262,7 @@ export class Instruments {
     await this.#options.chaos?.reset()
     this.#endTest()
     for (const { replicas } of this.#view.stalledBrokers) replicas.fetchers!.release()
-    await this.#faults.endDelays(this.#system.timers)
+    await this.#faults.produceOrder.letThrough(this.#system.timers)
   }
 
   /** Options that are no object are left for the wait to refuse. */
