@@ -91,8 +91,11 @@ export class FirstBatchGuard {
     const key = this.#keyOf(sender, entry, batch)
     const { baseSequence, producerEpoch: epoch } = batch
     let series = this.#series.get(key)
-    if (series?.epoch !== epoch)
-      series = { epoch, beganMs: nowMs, lastMs: nowMs, oldest: baseSequence, last: -1, isRetried: false }
+    if (series?.epoch !== epoch) {
+      // With a new epoch, the Java client numbers its unanswered batches from 0, and may send a new batch before them.
+      const oldest = series !== undefined && epoch > series.epoch ? 0 : baseSequence
+      series = { epoch, beganMs: nowMs, lastMs: nowMs, oldest, last: -1, isRetried: false }
+    }
     if (baseSequence <= series.last) {
       series.oldest = baseSequence
       series.isRetried = true

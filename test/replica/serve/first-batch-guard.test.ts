@@ -71,6 +71,17 @@ t.test('a producer that gives up its first batch goes on with its first retry, o
   t.same(await send([0, 1], { producerId: 8, producerEpoch: 1 }), [NONE, NONE])
 })
 
+t.test('a new epoch begins at sequence number 0, also if a later batch of it arrives first', async (t) => {
+  const { arrive, send } = await start()
+  for (const producerId of [1, 2]) {
+    arrive(0, { producerId })
+    t.same(await send([1, 2], { producerId }), [RETRY, RETRY])
+  }
+  t.same(await send([2, 0, 1, 2], { producerId: 1, producerEpoch: 1 }), [RETRY, NONE, NONE, NONE])
+  t.same(await send([2, 2], { producerId: 2, producerEpoch: 1 }), [RETRY, NONE], 'a retry shows that none is older')
+  t.same(await send([2], { producerId: 3, producerEpoch: 1 }), [NONE], 'a forgotten producer')
+})
+
 t.test('batches that arrive before their first is appended need no retry', async (t) => {
   const { arrive } = await start({ leaderEpoch: 1 })
   const codes = []
