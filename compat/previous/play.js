@@ -11,6 +11,7 @@ export async function play(drawn, binary) {
   const cluster = new Cluster(binary, drawn)
   const app = new Application(cluster, drawn.memory.size)
   const cpuSeconds = {}
+  let afterwardsSeconds = 0
 
   async function phase(name, task) {
     const before = cluster.cpuSeconds
@@ -28,6 +29,7 @@ export async function play(drawn, binary) {
       await app.attempt('the end', () => work.end?.(app))
       await app.readAll()
     })
+    afterwardsSeconds = await cluster.cpuSecondsUntilQuiet()
     if (drawn.memory.hasConsole) await app.openPages()
     if (drawn.memory.hasMetrics) await app.attempt('a scrape', () => app.scrape())
     if (cluster.hasLogins) await app.tryStranger('mallory')
@@ -37,7 +39,7 @@ export async function play(drawn, binary) {
   for (const { exit } of cluster.programs)
     if (exit) app.harms.errors.push(`a broker ended: ${exit.code ?? exit.signal}`)
   const log = cluster.programs.flatMap(({ stderr }) => stderr.trim().split('\n').slice(-8)).concat(app.implicitAcks)
-  const outcome = structuredClone({ harms: app.harms, outageMs: app.outageMs, cpuSeconds, log })
+  const outcome = structuredClone({ harms: app.harms, outageMs: app.outageMs, cpuSeconds, afterwardsSeconds, log })
   await within(END_MS, 'the clients have not ended', app.end()).catch(() => {})
   await cluster.remove()
   return outcome

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { judge } from './verdict.js'
 
-const outcome = ({ errors = [], lost = [], outageMs = 0 } = {}) => ({
+const outcome = ({ errors = [], lost = [], outageMs = 0, reading = 1, afterwardsSeconds = 0 } = {}) => ({
   harms: { errors, 'lost records': lost },
-  cpuSeconds: { reading: 1 },
+  cpuSeconds: { reading },
+  afterwardsSeconds,
   outageMs,
 })
 
@@ -41,6 +42,17 @@ test('a new kind of error does not hide behind the errors of a release, and numb
 test('a much longer time without service counts', async () => {
   assert.deepEqual(await kindsOf(thrice({ outageMs: 8000 }), thrice({ outageMs: 1000 })), ['time without service'])
   assert.deepEqual(await kindsOf(thrice({ outageMs: 2500 }), thrice({ outageMs: 1000 })), [])
+})
+
+test('more CPU time for reading counts, unless the release spends it just afterwards', async () => {
+  const kindsFor = (ours, theirs) => kindsOf(thrice(ours), thrice(theirs))
+  const late = { reading: 0.2, afterwardsSeconds: 1.3 }
+  assert.deepEqual(await kindsFor({ reading: 1.6 }, { reading: 0.2 }), ['CPU time of reading'])
+  assert.deepEqual(await kindsFor({ ...late, reading: 0.8 }, late), ['CPU time of reading'])
+  assert.deepEqual(await kindsFor({ reading: 2.1 }, late), ['CPU time of reading'])
+  assert.deepEqual(await kindsFor({ reading: 1.6, afterwardsSeconds: 5 }, { reading: 0.2 }), ['CPU time of reading'])
+  assert.deepEqual(await kindsFor(late, { reading: 0.2 }), [])
+  assert.deepEqual(await kindsFor({ reading: 1.6 }, late), [])
 })
 
 test('without a release, each lasting harm counts', async () => {
