@@ -14,7 +14,7 @@ export const PASSWORD = 'secret'
 const HOST = '127.0.0.1'
 /** Each has a port for each broker. */
 const USES = ['clients', 'proxy', 'inner', 'controller', 'registry', 'console', 'metrics']
-/** A sample outlasts the pause that a broker waits for before it looks for findings. */
+/** A sample outlasts the pause that a broker waits for before its first look for findings. */
 const QUIET = { sampleMs: 1000, cpuSeconds: 0.1, mostSamples: 5 }
 
 /** The brokers of one build in the surroundings of one case, started from the command line. */
@@ -149,16 +149,12 @@ export class Cluster {
     return this.programs.reduce((sum, { child }) => sum + cpuSeconds(child.pid), this.#endedCpuSeconds)
   }
 
-  /** Returns the CPU time of the work that the brokers still do without clients. A quiet sample does not count. */
-  async cpuSecondsUntilQuiet() {
-    const first = this.cpuSeconds
-    let last = first
+  async untilQuiet() {
     for (let sample = 0; sample < QUIET.mostSamples; sample++) {
+      const before = this.cpuSeconds
       await pass(QUIET.sampleMs)
-      if (this.cpuSeconds - last < QUIET.cpuSeconds) break
-      last = this.cpuSeconds
+      if (this.cpuSeconds - before < QUIET.cpuSeconds) return
     }
-    return last - first
   }
 
   async remove() {

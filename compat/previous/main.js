@@ -62,7 +62,7 @@ const summaryOf = ({ cpuSeconds, afterwardsSeconds, harms, outageMs }) =>
     `CPU ${Object.values(cpuSeconds)
       .map((seconds) => seconds.toFixed(1))
       .join(' + ')} s`,
-    ...(afterwardsSeconds > 0 ? [`${afterwardsSeconds.toFixed(1)} s afterwards`] : []),
+    ...(afterwardsSeconds >= 0.1 ? [`${afterwardsSeconds.toFixed(1)} s afterwards`] : []),
     ...(outageMs > 0 ? [`${outageMs} ms without service`] : []),
     ...Object.entries(harms).flatMap(([kind, list]) => (list.length > 0 ? `${list.length} ${kind} (${list[0]})` : [])),
   ].join('; ')

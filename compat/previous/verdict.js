@@ -36,8 +36,9 @@ function lossesOf(ours, theirs, release) {
     .filter(([kind, { length }]) => length > countOf(kind))
     .map(([kind, list]) => ({ release, kind, text: `${list.length} against ${countOf(kind)}: ${list[0]}` }))
   // Work that waits for a pause falls into the reading on one build, and behind it on another.
-  const laterSeconds = Math.max(0, theirs.afterwardsSeconds - ours.afterwardsSeconds)
-  const ownSeconds = (phase) => ours.cpuSeconds[phase] - (phase === 'reading' ? laterSeconds : 0)
+  const laterSeconds = theirs.afterwardsSeconds - ours.afterwardsSeconds
+  const ownSeconds = (phase) =>
+    ours.cpuSeconds[phase] - (phase === 'reading' && laterSeconds >= LEAST_CPU_SECONDS ? laterSeconds : 0)
   // A release that has failed may have done less work.
   const times = Object.entries(theirs.harms.errors.length > 0 ? {} : theirs.cpuSeconds)
     .filter(([phase, seconds]) => ownSeconds(phase) >= seconds + Math.max(seconds, LEAST_CPU_SECONDS))

@@ -51,6 +51,7 @@ test('more CPU time for reading counts, unless the release spends it just afterw
   assert.deepEqual(await kindsFor({ ...late, reading: 0.8 }, late), ['CPU time of reading'])
   assert.deepEqual(await kindsFor({ reading: 2.1 }, late), ['CPU time of reading'])
   assert.deepEqual(await kindsFor({ reading: 1.6, afterwardsSeconds: 5 }, { reading: 0.2 }), ['CPU time of reading'])
+  assert.deepEqual(await kindsFor({ reading: 0.9 }, { ...late, afterwardsSeconds: 0.4 }), ['CPU time of reading'])
   assert.deepEqual(await kindsFor(late, { reading: 0.2 }), [])
   assert.deepEqual(await kindsFor({ reading: 1.6 }, late), [])
 })
