@@ -14,8 +14,6 @@ export const PASSWORD = 'secret'
 const HOST = '127.0.0.1'
 /** Each has a port for each broker. */
 const USES = ['clients', 'proxy', 'inner', 'controller', 'registry', 'console', 'metrics']
-/** A sample outlasts the pause that a broker waits for before its first look for findings. */
-const QUIET = { sampleMs: 1000, cpuSeconds: 0.1, mostSamples: 5 }
 
 /** The brokers of one build in the surroundings of one case, started from the command line. */
 export class Cluster {
@@ -72,7 +70,7 @@ export class Cluster {
   #address = (use, at) => `${HOST}:${this.#port(use, at)}`
 
   #launch(at) {
-    const { layout, memory, work, event } = this.#case
+    const { layout, memory, work, event, isNarrated } = this.#case
     const config = {
       'advertised.listeners': `PLAINTEXT://${this.addresses[at]}`,
       ...(layout.processes > 1 && this.#memberConfig(at)),
@@ -80,6 +78,7 @@ export class Cluster {
         'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
         'super.users': 'User:admin;User:ANONYMOUS',
       }),
+      ...(isNarrated === false && { 'odradek.narrator.enable': false }),
       ...work.config,
       ...event.config,
     }
@@ -147,14 +146,6 @@ export class Cluster {
   /** Stays 0 without /proc. */
   get cpuSeconds() {
     return this.programs.reduce((sum, { child }) => sum + cpuSeconds(child.pid), this.#endedCpuSeconds)
-  }
-
-  async untilQuiet() {
-    for (let sample = 0; sample < QUIET.mostSamples; sample++) {
-      const before = this.cpuSeconds
-      await pass(QUIET.sampleMs)
-      if (this.cpuSeconds - before < QUIET.cpuSeconds) return
-    }
   }
 
   async remove() {

@@ -57,12 +57,11 @@ async function playOn(drawn, builds) {
   return outcomes
 }
 
-const summaryOf = ({ cpuSeconds, afterwardsSeconds, harms, outageMs }) =>
+const summaryOf = ({ cpuSeconds, harms, outageMs }) =>
   [
     `CPU ${Object.values(cpuSeconds)
       .map((seconds) => seconds.toFixed(1))
       .join(' + ')} s`,
-    ...(afterwardsSeconds >= 0.1 ? [`${afterwardsSeconds.toFixed(1)} s afterwards`] : []),
     ...(outageMs > 0 ? [`${outageMs} ms without service`] : []),
     ...Object.entries(harms).flatMap(([kind, list]) => (list.length > 0 ? `${list.length} ${kind} (${list[0]})` : [])),
   ].join('; ')
@@ -90,7 +89,7 @@ for (const drawn of releases.length > 0 || values.alone ? cases : []) {
   const startMs = Date.now()
   const { losses, accepted, log } = await judge(
     commits,
-    (names) => playOn(drawn, [own, ...releases.filter(({ name }) => names.includes(name))]),
+    (names, options) => playOn({ ...drawn, ...options }, [own, ...releases.filter(({ name }) => names.includes(name))]),
     (loss) => noteFor(drawn.name, loss),
   )
   const passes = losses.length === 0

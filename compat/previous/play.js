@@ -11,7 +11,6 @@ export async function play(drawn, binary) {
   const cluster = new Cluster(binary, drawn)
   const app = new Application(cluster, drawn.memory.size)
   const cpuSeconds = {}
-  let untilReadSeconds
 
   async function phase(name, task) {
     const before = cluster.cpuSeconds
@@ -29,19 +28,16 @@ export async function play(drawn, binary) {
       await app.attempt('the end', () => work.end?.(app))
       await app.readAll()
     })
-    untilReadSeconds = cluster.cpuSeconds
     if (drawn.memory.hasConsole) await app.openPages()
     if (drawn.memory.hasMetrics) await app.attempt('a scrape', () => app.scrape())
     if (cluster.hasLogins) await app.tryStranger('mallory')
   }
 
   await app.attempt('the case', () => within(CASE_MS, 'it has not ended', run()))
-  await cluster.untilQuiet()
-  const afterwardsSeconds = untilReadSeconds === undefined ? 0 : cluster.cpuSeconds - untilReadSeconds
   for (const { exit } of cluster.programs)
     if (exit) app.harms.errors.push(`a broker ended: ${exit.code ?? exit.signal}`)
   const log = cluster.programs.flatMap(({ stderr }) => stderr.trim().split('\n').slice(-8)).concat(app.implicitAcks)
-  const outcome = structuredClone({ harms: app.harms, outageMs: app.outageMs, cpuSeconds, afterwardsSeconds, log })
+  const outcome = structuredClone({ harms: app.harms, outageMs: app.outageMs, cpuSeconds, log })
   await within(END_MS, 'the clients have not ended', app.end()).catch(() => {})
   await cluster.remove()
   return outcome

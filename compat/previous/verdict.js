@@ -35,13 +35,9 @@ function lossesOf(ours, theirs, release) {
   const harms = Object.entries(ours.harms)
     .filter(([kind, { length }]) => length > countOf(kind))
     .map(([kind, list]) => ({ release, kind, text: `${list.length} against ${countOf(kind)}: ${list[0]}` }))
-  // Work that waits for a pause falls into the reading on one build, and behind it on another.
-  const laterSeconds = theirs.afterwardsSeconds - ours.afterwardsSeconds
-  const ownSeconds = (phase) =>
-    ours.cpuSeconds[phase] - (phase === 'reading' && laterSeconds >= LEAST_CPU_SECONDS ? laterSeconds : 0)
   // A release that has failed may have done less work.
   const times = Object.entries(theirs.harms.errors.length > 0 ? {} : theirs.cpuSeconds)
-    .filter(([phase, seconds]) => ownSeconds(phase) >= seconds + Math.max(seconds, LEAST_CPU_SECONDS))
+    .filter(([phase, seconds]) => ours.cpuSeconds[phase] >= seconds + Math.max(seconds, LEAST_CPU_SECONDS))
     .map(([phase, seconds]) => ({
       release,
       kind: `CPU time of ${phase}`,
@@ -72,7 +68,9 @@ export async function judge(all, play, isAccepted = () => false) {
   let [losses, accepted, log] = []
   for (let run = 0; run < RUNS && losses?.length !== 0; run++) {
     const releases = all.filter((name) => losses?.some(({ release }) => release === name) ?? true)
-    const [ours, ...theirs] = await play(releases)
+    // The narrator's first look waits for a pause, so it may come during the reading on one build and after it on another.
+    const isNarrated = losses?.some(({ kind }) => kind !== 'CPU time of reading') ?? true
+    const [ours, ...theirs] = await play(releases, { isNarrated })
     const lost = ours.harms[LOST]
     log = ours.log
     if (lost.length > 0)

@@ -2,10 +2,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { judge } from './verdict.js'
 
-const outcome = ({ errors = [], lost = [], outageMs = 0, reading = 1, afterwardsSeconds = 0 } = {}) => ({
+const outcome = ({ errors = [], lost = [], outageMs = 0, reading = 1 } = {}) => ({
   harms: { errors, 'lost records': lost },
   cpuSeconds: { reading },
-  afterwardsSeconds,
   outageMs,
 })
 
@@ -44,16 +43,18 @@ test('a much longer time without service counts', async () => {
   assert.deepEqual(await kindsOf(thrice({ outageMs: 2500 }), thrice({ outageMs: 1000 })), [])
 })
 
-test('more CPU time for reading counts, unless the release spends it just afterwards', async () => {
-  const kindsFor = (ours, theirs) => kindsOf(thrice(ours), thrice(theirs))
-  const late = { reading: 0.2, afterwardsSeconds: 1.3 }
-  assert.deepEqual(await kindsFor({ reading: 1.6 }, { reading: 0.2 }), ['CPU time of reading'])
-  assert.deepEqual(await kindsFor({ ...late, reading: 0.8 }, late), ['CPU time of reading'])
-  assert.deepEqual(await kindsFor({ reading: 2.1 }, late), ['CPU time of reading'])
-  assert.deepEqual(await kindsFor({ reading: 1.6, afterwardsSeconds: 5 }, { reading: 0.2 }), ['CPU time of reading'])
-  assert.deepEqual(await kindsFor({ reading: 0.9 }, { ...late, afterwardsSeconds: 0.4 }), ['CPU time of reading'])
-  assert.deepEqual(await kindsFor(late, { reading: 0.2 }), [])
-  assert.deepEqual(await kindsFor({ reading: 1.6 }, late), [])
+test('more CPU time for reading must last without the narrator, which stays on while another loss lasts', async () => {
+  async function kindsFor(narrated, silent) {
+    const play = async (_, { isNarrated }) => [outcome(isNarrated ? narrated : silent), outcome({ reading: 0.2 })]
+    return (await judge(['release'], play)).losses.map(({ kind }) => kind)
+  }
+  assert.deepEqual(await kindsFor({ reading: 0.8 }, { reading: 0.8 }), ['CPU time of reading'])
+  assert.deepEqual(await kindsFor({ reading: 1.5 }, { reading: 0.2 }), [])
+  assert.deepEqual(await kindsFor({ reading: 1.5, errors: ['x'] }, { reading: 0.2 }), [
+    'errors',
+    'CPU time of reading',
+    'a new kind of error',
+  ])
 })
 
 test('without a release, each lasting harm counts', async () => {
