@@ -57,6 +57,16 @@ test('more CPU time for reading must last without the narrator, which stays on w
   ])
 })
 
+test('a repeat without the narrator clears nothing if a build does not finish it', async () => {
+  for (const broken of [0, 1]) {
+    const play = async (_, { isNarrated }) =>
+      [outcome({ reading: 5 }), outcome()].map((one, at) =>
+        isNarrated || at !== broken ? one : { ...outcome({ errors: ['a broker ended'] }), cpuSeconds: {} },
+      )
+    assert.equal((await judge(['release'], play)).losses[0]?.kind, 'CPU time of reading')
+  }
+})
+
 test('without a release, each lasting harm counts', async () => {
   assert.equal((await judge([], async () => [outcome({ errors: ['x'] })])).losses[0].kind, 'errors')
   assert.deepEqual((await judge([], async () => [outcome({ outageMs: 9000 })])).losses, [])
