@@ -14,14 +14,16 @@ export interface Contender {
 /** The results of one measurement, keyed by their unit, such as "MB/s". */
 export type Figures = Readonly<Record<string, number>>
 
-const QUIET_MS = 100
-const QUIET_CPU_SECONDS = 0.015
+/** The share of one core below which the nodes count as quiet. */
+const QUIET_SHARE = 0.15
 const MAX_SETTLING_MS = 20_000
 
-const sum = ({ all }: Contender, figure: (pid: number) => number | null): number =>
+type Processes = Pick<Contender, 'all'>
+
+const sum = ({ all }: Processes, figure: (pid: number) => number | null): number =>
   all.reduce((total, { pid }) => total + (figure(pid) ?? Number.NaN), 0)
 
-export const cpuSecondsOf = (contender: Contender): number => sum(contender, cpuSeconds)
+export const cpuSecondsOf = (contender: Processes): number => sum(contender, cpuSeconds)
 
 export const jitSecondsOf = (contender: Contender): number => sum(contender, jitSeconds)
 
@@ -57,11 +59,11 @@ export async function repeated(
 }
 
 /** Waits until the broker has finished its background work, so that this work does not distort the next measurement. */
-export async function settle(contender: Contender): Promise<void> {
-  for (let waitedMs = 0; waitedMs < MAX_SETTLING_MS; waitedMs += QUIET_MS) {
+export async function settle(contender: Processes, quietMs = 100): Promise<void> {
+  for (let waitedMs = 0; waitedMs < MAX_SETTLING_MS; waitedMs += quietMs) {
     const before = cpuSecondsOf(contender)
-    await sleep(QUIET_MS)
-    if (!(cpuSecondsOf(contender) - before > QUIET_CPU_SECONDS)) return
+    await sleep(quietMs)
+    if (!(cpuSecondsOf(contender) - before > (QUIET_SHARE * quietMs) / 1000)) return
   }
 }
 

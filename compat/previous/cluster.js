@@ -70,7 +70,7 @@ export class Cluster {
   #address = (use, at) => `${HOST}:${this.#port(use, at)}`
 
   #launch(at) {
-    const { layout, memory, work, event, isNarrated } = this.#case
+    const { layout, memory, work, event } = this.#case
     const config = {
       'advertised.listeners': `PLAINTEXT://${this.addresses[at]}`,
       ...(layout.processes > 1 && this.#memberConfig(at)),
@@ -78,7 +78,6 @@ export class Cluster {
         'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
         'super.users': 'User:admin;User:ANONYMOUS',
       }),
-      ...(isNarrated === false && { 'odradek.narrator.enable': false }),
       ...work.config,
       ...event.config,
     }

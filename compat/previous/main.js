@@ -89,7 +89,7 @@ for (const drawn of releases.length > 0 || values.alone ? cases : []) {
   const startMs = Date.now()
   const { losses, accepted, log } = await judge(
     commits,
-    (names, options) => playOn({ ...drawn, ...options }, [own, ...releases.filter(({ name }) => names.includes(name))]),
+    (names) => playOn(drawn, [own, ...releases.filter(({ name }) => names.includes(name))]),
     (loss) => noteFor(drawn.name, loss),
   )
   const passes = losses.length === 0

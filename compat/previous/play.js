@@ -1,9 +1,12 @@
+import { settle } from '../../dist/bench/compare/contender.js'
 import { within } from '../../dist/test/soak/waiting.js'
 import { Application } from './application.js'
 import { Cluster } from './cluster.js'
 
 const CASE_MS = 240_000
 const END_MS = 10_000
+/** Outlasts the pause that the narrator waits for. */
+const QUIET_MS = 1000
 
 /** Runs one case on one build. Resolves with the harms, and the brokers' CPU time in each phase that has ended. */
 export async function play(drawn, binary) {
@@ -23,6 +26,7 @@ export async function play(drawn, binary) {
     await phase('writing', async () => {
       await app.attempt('the first half', () => work.half(app, 0))
       await event.around(app, () => app.attempt('the second half', () => work.half(app, 1)))
+      if (work.causesLaterWork) await settle({ all: cluster.programs.map(({ child }) => child) }, QUIET_MS)
     })
     await phase('reading', async () => {
       await app.attempt('the end', () => work.end?.(app))

@@ -27,7 +27,6 @@ for (const { note } of ACCEPTED) assert(note && upgradeNotes.includes(note), `th
 export const noteFor = (caseName, { release, kind }) =>
   ACCEPTED.find((one) => release.includes(one.release) && one.kind === kind && one.cases.test(caseName))?.note
 
-const hasFinished = ({ cpuSeconds }) => 'reading' in cpuSeconds
 const errorKinds = ({ harms }) => harms.errors.map((text) => text.replace(/\d+/g, 'N'))
 
 /** Lists in what a release was better off. */
@@ -56,7 +55,7 @@ function lossesOfRun(ours, theirs, releases) {
   const text = errorKinds(ours).find((kind) => !known.has(kind))
   if (text) losses.push(...releases.map((release) => ({ release, kind: 'a new kind of error', text })))
   // A case that no build finishes would otherwise pass without a comparison.
-  if (![ours, ...theirs].some(hasFinished))
+  if ([ours, ...theirs].every(({ cpuSeconds }) => !('reading' in cpuSeconds)))
     losses.push({ release: releases[0], kind: 'no comparison', text: 'no build has finished' })
   return losses
 }
@@ -69,14 +68,11 @@ export async function judge(all, play, isAccepted = () => false) {
   let [losses, accepted, log] = []
   for (let run = 0; run < RUNS && losses?.length !== 0; run++) {
     const releases = all.filter((name) => losses?.some(({ release }) => release === name) ?? true)
-    // The narrator's first look waits for a pause, so it may come during the reading on one build and after it on another.
-    const isNarrated = losses?.some(({ kind }) => kind !== 'CPU time of reading') ?? true
-    const [ours, ...theirs] = await play(releases, { isNarrated })
+    const [ours, ...theirs] = await play(releases)
     const lost = ours.harms[LOST]
     log = ours.log
     if (lost.length > 0)
       return { losses: [{ kind: LOST, text: `${lost.length}, such as ${lost[0]}` }], accepted: [], log }
-    if (!isNarrated && ![ours, ...theirs].every(hasFinished)) continue
     const found = lossesOfRun(ours, theirs, releases)
     const hasLasted = (one) => losses?.some(({ release, kind }) => release === one.release && kind === one.kind) ?? true
     accepted ??= found.filter(isAccepted)

@@ -43,28 +43,15 @@ test('a much longer time without service counts', async () => {
   assert.deepEqual(await kindsOf(thrice({ outageMs: 2500 }), thrice({ outageMs: 1000 })), [])
 })
 
-test('more CPU time for reading must last without the narrator, which stays on while another loss lasts', async () => {
-  async function kindsFor(narrated, silent) {
-    const play = async (_, { isNarrated }) => [outcome(isNarrated ? narrated : silent), outcome({ reading: 0.2 })]
-    return (await judge(['release'], play)).losses.map(({ kind }) => kind)
-  }
-  assert.deepEqual(await kindsFor({ reading: 0.8 }, { reading: 0.8 }), ['CPU time of reading'])
-  assert.deepEqual(await kindsFor({ reading: 1.5 }, { reading: 0.2 }), [])
-  assert.deepEqual(await kindsFor({ reading: 1.5, errors: ['x'] }, { reading: 0.2 }), [
+test('much more CPU time for reading counts, alone and beside another loss', async () => {
+  const cheap = () => thrice({ reading: 0.2 })
+  assert.deepEqual(await kindsOf(thrice({ reading: 0.8 }), cheap()), ['CPU time of reading'])
+  assert.deepEqual(await kindsOf(thrice({ reading: 0.2 }), cheap()), [])
+  assert.deepEqual(await kindsOf(thrice({ reading: 1.5, errors: ['x'] }), cheap()), [
     'errors',
     'CPU time of reading',
     'a new kind of error',
   ])
-})
-
-test('a repeat without the narrator clears nothing if a build does not finish it', async () => {
-  for (const broken of [0, 1]) {
-    const play = async (_, { isNarrated }) =>
-      [outcome({ reading: 5 }), outcome()].map((one, at) =>
-        isNarrated || at !== broken ? one : { ...outcome({ errors: ['a broker ended'] }), cpuSeconds: {} },
-      )
-    assert.equal((await judge(['release'], play)).losses[0]?.kind, 'CPU time of reading')
-  }
 })
 
 test('without a release, each lasting harm counts', async () => {

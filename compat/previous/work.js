@@ -50,6 +50,8 @@ export const WORK = {
 
   'many groups': {
     topics: { orders: 100 },
+    // The narrator examines all groups at the next pause.
+    causesLaterWork: true,
     async half(app, half) {
       await app.write('orders', 1000, 100)
       const commit = await app.committer()
