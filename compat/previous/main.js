@@ -59,9 +59,9 @@ async function playOn(drawn, builds) {
 
 const summaryOf = ({ cpuSeconds, harms, outageMs }) =>
   [
-    `CPU ${Object.values(cpuSeconds)
-      .map((seconds) => seconds.toFixed(1))
-      .join(' + ')} s`,
+    `CPU: ${Object.entries(cpuSeconds)
+      .map(([phase, seconds]) => `${phase} ${seconds.toFixed(1)} s`)
+      .join(', ')}`,
     ...(outageMs > 0 ? [`${outageMs} ms without service`] : []),
     ...Object.entries(harms).flatMap(([kind, list]) => (list.length > 0 ? `${list.length} ${kind} (${list[0]})` : [])),
   ].join('; ')

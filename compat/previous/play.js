@@ -7,6 +7,7 @@ const CASE_MS = 240_000
 const END_MS = 10_000
 /** Outlasts the pause that the narrator waits for. */
 const QUIET_MS = 1000
+const UNTIL_QUIET = 'writing until quiet'
 
 /** Runs one case on one build. Resolves with the harms, and the brokers' CPU time in each phase that has ended. */
 export async function play(drawn, binary) {
@@ -26,8 +27,12 @@ export async function play(drawn, binary) {
     await phase('writing', async () => {
       await app.attempt('the first half', () => work.half(app, 0))
       await event.around(app, () => app.attempt('the second half', () => work.half(app, 1)))
-      if (work.causesLaterWork) await settle({ all: cluster.programs.map(({ child }) => child) }, QUIET_MS)
     })
+    if (work.causesLaterWork) {
+      await phase(UNTIL_QUIET, () => settle({ all: cluster.programs.map(({ child }) => child) }, QUIET_MS))
+      // That work may also come before the last write, so only the sum can be compared.
+      cpuSeconds[UNTIL_QUIET] += cpuSeconds.writing
+    }
     await phase('reading', async () => {
       await app.attempt('the end', () => work.end?.(app))
       await app.readAll()

@@ -50,7 +50,7 @@ export const WORK = {
 
   'many groups': {
     topics: { orders: 100 },
-    // The narrator examines all groups at the next pause.
+    // In development, the narrator examines all groups at the next pause.
     causesLaterWork: true,
     async half(app, half) {
       await app.write('orders', 1000, 100)
