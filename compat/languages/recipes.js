@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { scenario } from '../lib/runner.js'
 import { assertResults, goTest, junit, projectOf, pytest, REPOSITORY, succeed } from './projects.js'
 
-const { RELEASE = 'df1c07d', PROJECTS } = process.env
+const { RELEASE = '56033c7', PROJECTS } = process.env
 
 function blocksOf(release, page, language) {
   const text = release
