@@ -295,6 +295,10 @@ export function segmentBytes(config: TopicConfig): number {
   return config['internal.segment.bytes'] ?? config['segment.bytes']
 }
 
+/** Returns the size of the largest batch that a log of the topic accepts. */
+export const maxBatchBytes = (config: TopicConfig): number =>
+  Math.min(config['max.message.bytes'], segmentBytes(config))
+
 /** Returns whether the topic's cleanup.policy includes `delete`, so that segments are removed by age and size. */
 export function isDeleted(config: TopicConfig): boolean {
   return config['cleanup.policy'].includes('delete')

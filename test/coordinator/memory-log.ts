@@ -18,6 +18,7 @@ export class MemoryLog implements CoordinatorLog {
   readonly batches = new Map<number, Buffer[]>()
   /** If true, each append stays pending until the test calls `commitNext` or `rejectNext`. */
   isHeld = false
+  maxBatchBytes = 1048588
   /** If this is set, the next append fails with this error code and writes nothing. */
   failNext: ErrorCode | undefined
   /** The error code with which the log refuses transactional batches. With NONE it accepts them. */
@@ -50,6 +51,10 @@ export class MemoryLog implements CoordinatorLog {
     const index = batches.push(view.bytes) - 1
     if (!this.isHeld) return Promise.resolve()
     return new Promise((resolve, reject) => this.#waiting.push({ partition, index, resolve, reject }))
+  }
+
+  rulesOf(_partition: number, codec: number) {
+    return { maxBytes: this.maxBatchBytes, codec }
   }
 
   refusalOf(): ErrorCode {

@@ -6,7 +6,6 @@ import type { Clock, Timers } from '../../base/time.ts'
 import type { Breakpoints } from '../../clients/breakpoints.ts'
 import type { Shortcuts } from '../../clients/shortcuts.ts'
 import { groupSetting } from '../../metadata/group-config.ts'
-import { MAX_BATCH_BYTES } from '../runtime/batches.ts'
 import { MemoryBudget } from '../runtime/memory-budget.ts'
 import type { CoordinatorLog, Leadership } from '../runtime/ports.ts'
 import { CoordinatorRuntime } from '../runtime/runtime.ts'
@@ -52,10 +51,6 @@ export interface GroupCoordinatorOptions {
   readonly logger: Logger
   /** Returns the number of partitions of `__consumer_offsets`, or undefined if that topic does not exist yet. */
   readonly partitionCount?: () => number | undefined
-  /**
-   * The size limit of a batch in `__consumer_offsets` (max.message.bytes). The default is the same as in Apache Kafka.
-   */
-  readonly maxBatchBytes?: number
   /** Returns the memory limit of all groups of this broker. */
   readonly limitBytes: () => number
   readonly inheritableBytes?: () => number
@@ -138,7 +133,6 @@ export class GroupCoordinator {
       timers,
       logger,
       lingerMs: config['group.coordinator.append.linger.ms'],
-      maxBatchBytes: options.maxBatchBytes ?? MAX_BATCH_BYTES,
       compression: config['offsets.topic.compression.codec'],
       writeTimeoutMs: config['offsets.commit.timeout.ms'],
     })

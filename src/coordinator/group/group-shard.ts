@@ -45,18 +45,20 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   readonly #live = new Map<string, ClassicGroup>()
   readonly #modern: TimelineMap<string, AnyModernGroup>
   readonly #timeline: Timeline
+  readonly #fits: ShardContext<GroupRecord>['fits']
   readonly #bytes: BytesByGroup
   readonly #storedBytes: StoredBytes
   /** An estimate of the memory taken by classic groups' members and streams groups' task offsets. */
   readonly #liveBytes = new Meter()
 
-  constructor({ timeline, timers }: ShardContext<GroupRecord>, env: Omit<GroupEnvironment, 'timers'>) {
+  constructor({ timeline, timers, fits }: ShardContext<GroupRecord>, env: Omit<GroupEnvironment, 'timers'>) {
     this.env = { ...env, timers }
     this.#bytes = new BytesByGroup(timeline)
     this.offsets = new OffsetStore(timeline, this.#bytes)
     this.#stored = new TimelineMap(timeline)
     this.#modern = new TimelineMap(timeline)
     this.#timeline = timeline
+    this.#fits = fits
     this.#storedBytes = new StoredBytes(timeline, this.#bytes)
   }
 
@@ -81,6 +83,11 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     if (isKnown ? budget.admits(groupId, growth, client) : budget.admitsNew(groupId, growth, client))
       return ErrorCode.NONE
     return others.length > 0 ? ErrorCode.GROUP_MAX_SIZE_REACHED : ErrorCode.INVALID_COMMIT_OFFSET_SIZE
+  }
+
+  /** Returns whether one write of the records would be accepted, for an operation that can do with less. */
+  admits(records: readonly GroupRecord[]): boolean {
+    return this.#fits(records) && this.refusalOf(records, false) === ErrorCode.NONE
   }
 
   replay(record: GroupRecord, origin: RecordOrigin): void {

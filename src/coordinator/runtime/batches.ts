@@ -1,11 +1,13 @@
+import { MAX_DECOMPRESSED_BYTES } from '../../../protocol/compression/index.ts'
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { corrupt } from '../../../protocol/records/failures.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
-import type { EncodedRecord, TransactionalProducer } from './ports.ts'
+import type { BatchRules, EncodedRecord, TransactionalProducer } from './ports.ts'
 
-/** The default of max.message.bytes, which applies to the coordinators' internal topics. */
-export const MAX_BATCH_BYTES = 1048588
+export const BATCH_HEADER_BYTES = 61
+/** Writes are merged up to this size at most, which bounds the work of one turn under a high max.message.bytes. */
+export const MAX_MERGED_BYTES = 1048588
 
 /** A record with its wall-clock timestamp in ms. */
 export interface TimedRecord extends EncodedRecord {
@@ -23,17 +25,39 @@ export function recordSizeBound({ key, value }: EncodedRecord): number {
   return RECORD_OVERHEAD_BYTES + key.length + (value?.length ?? 0)
 }
 
-/**
- * Encodes records as a v2 record batch with the timestamp type CreateTime and base sequence 0. `codec` is the id of the
- * compression codec.
- */
-export function encodeBatch(records: readonly TimedRecord[], codec: number, producer?: TransactionalProducer): Buffer {
+export const sizeBound = (records: readonly EncodedRecord[]): number =>
+  records.reduce((sum, record) => sum + recordSizeBound(record), 0)
+
+/** Returns the uncompressed size up to which a batch surely fits. A codec enlarges random bytes, snappy by up to 1/6. */
+export const mergeLimitOf = ({ maxBytes, codec }: BatchRules): number =>
+  Math.min(codec === 0 ? maxBytes : 0.8 * maxBytes, MAX_MERGED_BYTES)
+
+/** Encodes records as a v2 record batch with the timestamp type CreateTime and base sequence 0. */
+export function encodeBatch(
+  records: readonly TimedRecord[],
+  { codec, level }: BatchRules,
+  producer?: TransactionalProducer,
+): Buffer {
   return buildBatch({
     records,
     codec: codec as 0,
+    level,
     baseSequence: 0,
     ...(producer && { ...producer, isTransactional: true }),
   })
+}
+
+/** Returns undefined if the log would refuse the batch for its size, or if it could not be decompressed again. */
+export function encodeIfFits(
+  records: readonly TimedRecord[],
+  rules: BatchRules,
+  producer?: TransactionalProducer,
+): Buffer | undefined {
+  const bytes = sizeBound(records)
+  const isHopeless =
+    rules.codec === 0 ? bytes - records.length * RECORD_OVERHEAD_BYTES > rules.maxBytes : bytes > MAX_DECOMPRESSED_BYTES
+  const batch = isHopeless ? undefined : encodeBatch(records, rules, producer)
+  return batch !== undefined && batch.length <= rules.maxBytes ? batch : undefined
 }
 
 export interface LoadedBatch {

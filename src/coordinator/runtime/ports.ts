@@ -19,6 +19,11 @@ export interface CoordinatorLog {
    */
   append(partition: number, batch: Buffer, proof?: TransactionProof): Promise<void>
   /**
+   * Returns what the current config of the partition demands of a batch.
+   * @param codec the coordinator's own codec, which the topic's compression.type may overrule
+   */
+  rulesOf(partition: number, codec: number): BatchRules
+  /**
    * Checks the producer of a batch as `append` would, without appending the batch. Returns NONE if the log accepts the
    * producer, and otherwise the error code.
    */
@@ -32,6 +37,14 @@ export interface CoordinatorLog {
    * Reads the partition from its log start offset to its log end offset. Each buffer holds one or more whole batches.
    */
   read(partition: number): AsyncIterable<Buffer>
+}
+
+export interface BatchRules {
+  /** The size limit of a batch, after compression. */
+  readonly maxBytes: number
+  /** The id of the compression codec, as in a batch's attributes. 0 means no compression. */
+  readonly codec: number
+  readonly level?: number | undefined
 }
 
 /** Tells a coordinator which partitions of its internal topic this node leads. */

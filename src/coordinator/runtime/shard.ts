@@ -4,8 +4,9 @@ import type { Spender } from '../../base/budgets/spenders.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Clock, Timer, Timers } from '../../base/time.ts'
 import { endOfTurn } from '../../base/time.ts'
-import { encodeBatch, readBatches } from './batches.ts'
+import { encodeIfFits, readBatches } from './batches.ts'
 import type {
+  BatchRules,
   CoordinatorLog,
   CoordinatorState,
   EncodedRecord,
@@ -13,6 +14,7 @@ import type {
   Outcome,
   RecordCodec,
   ShardTimers,
+  TransactionalProducer,
   TransactionProof,
 } from './ports.ts'
 import { NamedTimers } from './shard-timers.ts'
@@ -51,6 +53,8 @@ export interface ShardContext<Record> {
    * state has been unloaded.
    */
   readonly run: (operation: () => Outcome<Record, void>) => void
+  /** Returns whether the records fit into one batch. This costs as much as their encoding. */
+  readonly fits: (records: readonly Record[]) => boolean
 }
 
 export interface ShardOptions<State extends CoordinatorState<Record>, Record> {
@@ -61,7 +65,7 @@ export interface ShardOptions<State extends CoordinatorState<Record>, Record> {
   timers: Timers
   logger: Logger
   lingerMs: number
-  maxBatchBytes: number
+  /** The id of the codec, unless the topic's compression.type names another. */
   compression: number
   writeTimeoutMs: number
 }
@@ -238,14 +242,21 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
       return
     }
     for (let start = 0; start < records.length; ) {
-      const count = life.queue.fitting(encoded, start)
-      const end = start + count
-      if (count === 0 || (!isDivisible && end < records.length)) {
-        refuse(ErrorCode.MESSAGE_TOO_LARGE)
-        return
+      const fitting = life.queue.fitting(encoded, start)
+      const end = isDivisible ? start + Math.max(fitting, 1) : records.length
+      const part = encoded.slice(start, end)
+      const settlePart = end === records.length ? settle : undefined
+      const replayPart = () => replay(records.slice(start, end))
+      if (part.length <= fitting) life.queue.write(part, settlePart, replayPart)
+      else {
+        // As in Apache Kafka, a large write gets a batch of its own, of which the compressed size counts.
+        const batch = this.#batchOf(part)
+        if (batch === undefined) {
+          refuse(ErrorCode.MESSAGE_TOO_LARGE)
+          return
+        }
+        life.queue.writeAlone(batch, undefined, settlePart, replayPart)
       }
-      const part = records.slice(start, end)
-      life.queue.write(encoded.slice(start, end), end === records.length ? settle : undefined, () => replay(part))
       start = end
     }
   }
@@ -257,13 +268,25 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
     settle: (code: ErrorCode) => void,
     replay: () => void,
   ): void {
-    if (life.queue.fitting(encoded) < encoded.length) {
-      settle(ErrorCode.MESSAGE_TOO_LARGE)
-      return
-    }
+    const batch = this.#batchOf(encoded, producer)
+    if (batch === undefined) settle(ErrorCode.MESSAGE_TOO_LARGE)
+    else this.#writeAlone(life, batch, proof, settle, replay)
+  }
+
+  #rules(): BatchRules {
+    return this.#options.log.rulesOf(this.partition, this.#options.compression)
+  }
+
+  /** Returns undefined if the batch is too large. */
+  #batchOf(encoded: readonly EncodedRecord[], producer?: TransactionalProducer): Buffer | undefined {
     const timestamp = this.#options.clock.wallMs()
     const records = encoded.map((record) => ({ ...record, timestamp }))
-    this.#writeAlone(life, encodeBatch(records, this.#options.compression, producer), proof, settle, replay)
+    return encodeIfFits(records, this.#rules(), producer)
+  }
+
+  #fits(records: readonly Record[]): boolean {
+    const encoded = this.#encode(records)
+    return encoded !== undefined && this.#batchOf(encoded) !== undefined
   }
 
   /** Encodes records. Returns undefined if any cannot be encoded, for example because a string is too long. */
@@ -337,7 +360,7 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
 
   #begin(): Life<State, Record> {
     const { clock, timers, log, createState } = this.#options
-    const { lingerMs, maxBatchBytes, compression, writeTimeoutMs } = this.#options
+    const { lingerMs, writeTimeoutMs } = this.#options
     const timeline = new Timeline()
     const run = (operation: () => Outcome<Record, void>) => {
       if (this.#life === life) this.run(operation, () => {})
@@ -347,8 +370,7 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
       clock,
       timers,
       lingerMs,
-      maxBatchBytes,
-      compression,
+      rules: () => this.#rules(),
       writeTimeoutMs,
       append: (batch, proof) => log.append(this.partition, batch, proof),
       onCommitted: () => life.state.committed?.(),
@@ -356,7 +378,8 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
       onUnknown: (code) => this.#reload(code),
     })
     const leaderEpoch = () => this.#leaderEpoch
-    const state = createState({ partition: this.partition, timeline, timers: named, leaderEpoch, run })
+    const fits = (records: readonly Record[]) => this.#fits(records)
+    const state = createState({ partition: this.partition, timeline, timers: named, leaderEpoch, run, fits })
     const life: Life<State, Record> = { state, timeline, timers: named, queue, position: 0 }
     return life
   }

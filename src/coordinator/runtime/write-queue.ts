@@ -1,7 +1,15 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Clock, Timer, Timers } from '../../base/time.ts'
-import { encodeBatch, recordSizeBound, type TimedRecord } from './batches.ts'
-import type { EncodedRecord, TransactionProof } from './ports.ts'
+import {
+  BATCH_HEADER_BYTES,
+  encodeBatch,
+  MAX_MERGED_BYTES,
+  mergeLimitOf,
+  recordSizeBound,
+  sizeBound,
+  type TimedRecord,
+} from './batches.ts'
+import type { BatchRules, EncodedRecord, TransactionProof } from './ports.ts'
 import type { Timeline } from './timeline.ts'
 
 export interface WriteQueueOptions {
@@ -12,10 +20,7 @@ export interface WriteQueueOptions {
    * loop.
    */
   lingerMs: number
-  /** The maximum size of a batch in bytes, which is the max.message.bytes of the coordinator's topic. */
-  maxBatchBytes: number
-  /** The id of the compression codec, as in a batch's attributes. 0 means no compression. */
-  compression: number
+  rules: () => BatchRules
   /** Time after which pending responses fail with REQUEST_TIMED_OUT. */
   writeTimeoutMs: number
   /** Appends a batch to the partition's log, and resolves when the batch is committed. See `CoordinatorLog.append`. */
@@ -38,11 +43,11 @@ type Settle = (code: ErrorCode) => void
 
 interface Batch {
   readonly records: TimedRecord[]
-  /** An already encoded transactional batch. If it is set, it is appended instead of the collected records. */
-  readonly transactional: { readonly bytes: Buffer; readonly proof: TransactionProof } | undefined
+  /** An already encoded batch. If it is set, it is appended instead of the collected records. */
+  readonly encoded: { readonly bytes: Buffer; readonly proof: TransactionProof | undefined } | undefined
   /**
-   * The size of the batch in bytes, including its header. This number is exact for a transactional batch, which is
-   * already encoded. For other batches, the number is an upper bound on the uncompressed size.
+   * The size of the batch in bytes, including its header. This number is exact for a batch that is already encoded. For
+   * other batches, the number is an upper bound on the uncompressed size.
    */
   bytes: number
   waiting: Settle[]
@@ -53,7 +58,6 @@ interface Batch {
   timeout: Timer | undefined
 }
 
-const BATCH_HEADER_BYTES = 61
 /**
  * Limits the number and total size of the batches that have been appended to one partition but are not committed yet.
  * Further batches stay queued until earlier ones are committed.
@@ -102,12 +106,13 @@ export class WriteQueue {
     this.#options = options
   }
 
-  /** Returns how many records from `start` on fit into one batch. */
+  /** Returns how many records from `start` on fit into one batch, whatever compression makes of them. */
   fitting(records: readonly EncodedRecord[], start = 0): number {
+    const limit = mergeLimitOf(this.#options.rules())
     let bytes = BATCH_HEADER_BYTES
     for (let i = start; i < records.length; i++) {
       bytes += recordSizeBound(records[i]!)
-      if (bytes > this.#options.maxBatchBytes) return i - start
+      if (bytes > limit) return i - start
     }
     return records.length - start
   }
@@ -118,7 +123,7 @@ export class WriteQueue {
    *   append fails.
    */
   write(records: readonly EncodedRecord[], settle: Settle | undefined, replay: () => void): void {
-    const bytes = sizeOf(records)
+    const bytes = sizeBound(records)
     const batch = this.#batchFor(bytes)
     batch.bytes += bytes
     const timestamp = this.#options.clock.wallMs()
@@ -128,9 +133,10 @@ export class WriteQueue {
     this.#plan()
   }
 
-  /** Queues an already encoded transactional batch, which is appended on its own. */
-  writeAlone(bytes: Buffer, proof: TransactionProof, settle: Settle, replay: () => void): void {
-    this.#begin({ bytes, proof }).waiting.push(settle)
+  /** Queues an already encoded batch, which is appended on its own. Only a transactional one has a proof. */
+  writeAlone(bytes: Buffer, proof: TransactionProof | undefined, settle: Settle | undefined, replay: () => void): void {
+    const batch = this.#begin({ bytes, proof })
+    if (settle) batch.waiting.push(settle)
     replay()
     this.#plan()
   }
@@ -157,16 +163,16 @@ export class WriteQueue {
 
   #batchFor(bytes: number): Batch {
     const newest = this.#open ? this.#queued.at(-1) : undefined
-    return newest && newest.bytes + bytes <= this.#options.maxBatchBytes ? newest : this.#begin(undefined)
+    return newest && newest.bytes + bytes <= mergeLimitOf(this.#options.rules()) ? newest : this.#begin(undefined)
   }
 
-  #begin(transactional: Batch['transactional']): Batch {
-    const bytes = transactional?.bytes.length ?? BATCH_HEADER_BYTES
-    const batch: Batch = { records: [], transactional, bytes, waiting: [], timeout: undefined }
+  #begin(encoded: Batch['encoded']): Batch {
+    const bytes = encoded?.bytes.length ?? BATCH_HEADER_BYTES
+    const batch: Batch = { records: [], encoded, bytes, waiting: [], timeout: undefined }
     batch.timeout = this.#startTimeout(batch)
     this.#timeline.begin()
     this.#queued.push(batch)
-    this.#open = transactional === undefined
+    this.#open = encoded === undefined
     return batch
   }
 
@@ -197,9 +203,9 @@ export class WriteQueue {
     else timers.soon(flush)
   }
 
-  /** Appends the queued batches, and yields to the event loop after every `maxBatchBytes` bytes. */
+  /** Appends the queued batches, and yields to the event loop after every MAX_MERGED_BYTES. */
   #flush(): void {
-    for (let bytes = 0; bytes < this.#options.maxBatchBytes && this.#canAppend; ) {
+    for (let bytes = 0; bytes < MAX_MERGED_BYTES && this.#canAppend; ) {
       const batch = this.#queued[0]!
       bytes += batch.bytes
       if (!this.#append(batch)) break
@@ -209,8 +215,8 @@ export class WriteQueue {
 
   /** Appends the oldest queued batch. Returns false if the log has refused it. */
   #append(batch: Batch): boolean {
-    const { append, compression } = this.#options
-    const { bytes, proof } = batch.transactional ?? { bytes: encodeBatch(batch.records, compression) }
+    const { append, rules } = this.#options
+    const { bytes, proof } = batch.encoded ?? { bytes: encodeBatch(batch.records, rules()) }
     try {
       append(bytes, proof).then(
         () => this.#committed(batch),
@@ -279,10 +285,6 @@ export class WriteQueue {
     this.#open = false
     return this.#queued.splice(0)
   }
-}
-
-function sizeOf(records: readonly EncodedRecord[]): number {
-  return records.reduce((sum, record) => sum + recordSizeBound(record), 0)
 }
 
 function settleAll(batch: Batch, code: ErrorCode): void {

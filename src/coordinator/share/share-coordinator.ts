@@ -9,7 +9,6 @@ import {
 import { coordinatorPartition } from '../../base/hash.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Clock, Timers } from '../../base/time.ts'
-import { MAX_BATCH_BYTES } from '../runtime/batches.ts'
 import type { CoordinatorLog, Leadership } from '../runtime/ports.ts'
 import { CoordinatorRuntime } from '../runtime/runtime.ts'
 import { storageErrorToResponse } from '../runtime/storage-error.ts'
@@ -46,7 +45,6 @@ export class ShareCoordinator {
       timers,
       logger,
       lingerMs: config['share.coordinator.append.linger.ms'],
-      maxBatchBytes: MAX_BATCH_BYTES,
       compression: config['share.coordinator.state.topic.compression.codec'],
       writeTimeoutMs: config['share.coordinator.write.timeout.ms'],
     })

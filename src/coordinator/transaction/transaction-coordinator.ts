@@ -3,7 +3,6 @@ import { assert } from '../../base/assert.ts'
 import type { Spender } from '../../base/budgets/spenders.ts'
 import { coordinatorPartition } from '../../base/hash.ts'
 import type { Timers } from '../../base/time.ts'
-import { MAX_BATCH_BYTES } from '../runtime/batches.ts'
 import { MemoryBudget } from '../runtime/memory-budget.ts'
 import type { CoordinatorLog, Leadership } from '../runtime/ports.ts'
 import { CoordinatorRuntime } from '../runtime/runtime.ts'
@@ -93,7 +92,6 @@ export class TransactionCoordinator implements TransactionRequests {
       timers,
       logger,
       lingerMs: 0,
-      maxBatchBytes: MAX_BATCH_BYTES,
       compression: UNCOMPRESSED,
       writeTimeoutMs: WRITE_TIMEOUT_MS,
     })
@@ -127,9 +125,10 @@ export class TransactionCoordinator implements TransactionRequests {
   async addPartitions(request: AddPartitionsRequest): Promise<ErrorCode> {
     const { transactionalId } = request
     if (transactionalId === '') return ErrorCode.INVALID_REQUEST
+    const { maxBytes } = this.#options.log.rulesOf(this.partitionFor(transactionalId), UNCOMPRESSED)
     return this.#decide(
       transactionalId,
-      (situation) => addPartitions(situation, request, MAX_BATCH_BYTES),
+      (situation) => addPartitions(situation, request, maxBytes),
       (code) => code,
     )
   }

@@ -2,6 +2,8 @@ import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { BatchView, NO_SEQUENCE } from '../../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { CoordinatorLog, TransactionProof } from '../../coordinator/runtime/ports.ts'
+import { levelOf, targetCodec } from '../../log/operations/append/record-checks.ts'
+import { maxBatchBytes } from '../../log/topic-config.ts'
 import { errorCodeOf } from '../../replica/error-code.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { ProduceOperation } from '../../replica/serve/append.ts'
@@ -30,6 +32,13 @@ export function coordinatorLog(replicas: ReplicaManager, topic: string): Coordin
       })
       check(produce.appendAtOnce(entry, 0))
       return produce.finish().then(([result]) => check(result!.errorCode))
+    },
+    rulesOf(partition, ownCodec) {
+      const config = replicas.partition(topic, partition)?.config
+      // Without the partition, the append fails for that reason.
+      if (config === undefined) return { maxBytes: Number.POSITIVE_INFINITY, codec: ownCodec }
+      const codec = targetCodec(ownCodec, config)
+      return { maxBytes: maxBatchBytes(config), codec, level: levelOf(codec, config) }
     },
     refusalOf(partition, batch, proof) {
       const { transactionVersion } = proof

@@ -4,7 +4,7 @@ import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { buildBatch, type RecordInput } from '../../../protocol/records/build.ts'
 import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
 import { ownLoopTurn } from '../../base/system/loop-turns.ts'
-import { isCompacted, segmentBytes, type TopicConfig } from '../../log/topic-config.ts'
+import { isCompacted, maxBatchBytes, type TopicConfig } from '../../log/topic-config.ts'
 import type { TopicImage } from '../../metadata/image.ts'
 import { BatchFiller, upperSizeOf } from '../client/batch-filler.ts'
 import { ACKS, produceBatch } from '../client/produce.ts'
@@ -145,8 +145,6 @@ interface Placed extends RecordInput {
   /** The record's index in the caller's list of records. */
   readonly position: number
 }
-
-const maxBatchBytes = (config: TopicConfig): number => Math.min(config['max.message.bytes'], segmentBytes(config))
 
 function check(record: Placed, config: TopicConfig, brokerMs: number): void {
   const refuse = (problem: string) => new RangeError(`${record.place}: ${problem}`)

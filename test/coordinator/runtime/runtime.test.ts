@@ -62,8 +62,8 @@ class KeyValueState implements CoordinatorState<Entry> {
 const INVALID = 'invalid'
 const MARKER = { producerId: 7, producerEpoch: 3, isCommit: true, coordinatorEpoch: 5, transactionVersion: 2 }
 
-function setUp(changes: { lingerMs?: number; maxBatchBytes?: number } = {}) {
-  const log = new MemoryLog()
+function setUp({ lingerMs = -1, maxBatchBytes = 1048588 } = {}) {
+  const log = Object.assign(new MemoryLog(), { maxBatchBytes })
   const time = new ManualTime()
   const events: string[] = []
   const runtime = new CoordinatorRuntime<KeyValueState, Entry>({
@@ -82,11 +82,9 @@ function setUp(changes: { lingerMs?: number; maxBatchBytes?: number } = {}) {
     clock: time,
     timers: time,
     logger: silentLogger,
-    lingerMs: -1,
-    maxBatchBytes: 1048588,
+    lingerMs,
     compression: 0,
     writeTimeoutMs: 5000,
-    ...changes,
   })
   const write = (...pairs: string[]) =>
     runtime.write<string>(
@@ -362,7 +360,7 @@ t.test(
   async (t) => {
     const { time, runtime, write, view, events, batches } = setUp({ maxBatchBytes: 61 + 3 * 40 })
     await runtime.onElection(0, 1)
-    const replies = [write('a=1', 'b=1', 'c=1', 'd=1'), write('e=1', 'f=1'), write('g=1', 'h=1')].map(watch)
+    const replies = [write('a=1', `b=${'1'.repeat(110)}`), write('e=1', 'f=1'), write('g=1', 'h=1')].map(watch)
     await time.settle()
     t.same(
       replies.map(({ value }) => value),
@@ -769,7 +767,7 @@ t.test('transactional records that do not fit into one batch are refused togethe
   await runtime.onElection(0, 1)
   const producer = { producerId: 7, producerEpoch: 2, proof: {} }
   const replies = [
-    ['a=1', 'b=12'],
+    ['a=1', `b=${'1'.repeat(60)}`],
     ['c=1', 'd=1'],
   ].map((pairs) => runtime.write(0, () => ({ records: pairs.map(toEntry), response: 'done', producer }), String))
   await time.settle()

@@ -45,7 +45,10 @@ class ReplicatedLog {
       yield* [...batches]
     }
     const append = (_partition: number, batch: Buffer) => this.#append(leaderEpoch, batch)
-    return { log: { ...NO_CLIENT_TRANSACTIONS, append, read }, leaderEpoch }
+    return {
+      log: { ...NO_CLIENT_TRANSACTIONS, append, read, rulesOf: () => ({ maxBytes: 1048588, codec: 0 }) },
+      leaderEpoch,
+    }
   }
 
   release(): void {

@@ -2,6 +2,7 @@ import { type RebalanceReason, rebalanceEvent } from '../group-event.ts'
 import { ModernChange, Overlay } from '../modern/change.ts'
 import { Tally } from '../modern/tally.ts'
 import { listHas } from '../modern/topic-lists.ts'
+import type { GroupRecord } from '../records.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import type { ConsumerTypes, Member } from './member.ts'
 import { KEYS_OF, type TallyName } from './member-index.ts'
@@ -49,12 +50,9 @@ export class GroupChange extends ModernChange<ConsumerTypes, ConsumerGroup> {
     if (this.header.hasPartitionsRecord) this.write({ part: 'partitions', value: null })
   }
 
-  /** Deletes the whole group. */
-  removeGroup(): void {
-    const memberIds = [...this.members.toMap().keys()]
-    for (const record of groupTombstones(this.group.groupId, memberIds, this.regexes.toMap().keys())) {
-      this.records.push(record)
-    }
+  /** Returns the records that delete the whole group. */
+  tombstones(): GroupRecord[] {
+    return groupTombstones(this.group.groupId, [...this.members.toMap().keys()], this.regexes.toMap().keys())
   }
 
   /**

@@ -74,12 +74,13 @@ export function joinAsClassic(
   const report = { owned: byTopicId(env.topics, subscription.ownedPartitions), hasNewSubscription }
   const replacesLastNewMember =
     holder?.metadata.classic === null && isDowngradeDue(env, group.members.size, group.index.classicMembers + 1)
-  if (replacesLastNewMember) {
+  const downgraded = (): boolean => {
     const isOutdated = change.needsAssignment
     if (!isOutdated) reconcile(change, memberId, report)
     const reason = isOutdated ? `${joined}; the group is classic again` : undefined
-    downgrade(shard, change, change.members.toMap().values(), reason)
-  } else {
+    return downgrade(shard, change, change.members.toMap().values(), reason)
+  }
+  if (!(replacesLastNewMember && downgraded())) {
     maybeAssign(change)
     reconcile(change, memberId, report)
     awaitSync(shard, group.groupId, change.member(memberId))

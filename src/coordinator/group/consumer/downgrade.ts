@@ -19,7 +19,8 @@ export const isDowngradeDue = (env: GroupEnvironment, remaining: number, classic
   remaining > 0 && classic === remaining && remaining <= env.config['group.max.size'] && mayConvert(env, 'downgrade')
 
 /**
- * Replaces a consumer group by a classic group.
+ * Replaces a consumer group by a classic group. Returns false, and changes nothing, if the classic group cannot be
+ * stored: it needs one record for all its members.
  * @param members the members that stay in the group, all of which use the classic protocol
  * @param rebalanceReason why the classic group must rebalance, or undefined if the target assignment is up to date
  */
@@ -28,7 +29,7 @@ export function downgrade(
   change: GroupChange,
   members: Iterable<Member>,
   rebalanceReason: RebalanceReason | undefined,
-): void {
+): boolean {
   const { env } = change
   const group = new ClassicGroup(change.group.groupId, env.nowMs())
   for (const member of members) group.add(toClassicMember(member), 'consumer')
@@ -40,12 +41,14 @@ export function downgrade(
     const target = change.targets.get(member.memberId) ?? NO_PARTITIONS
     member.assignment = encodeAssignment(env.topics, target, metadataOf(member, group.protocolName))
   }
-  change.removeGroup()
-  change.records.push(groupRecord(group))
+  const records = [...change.tombstones(), groupRecord(group)]
+  if (!shard.admits([...change.records, ...records])) return false
+  for (const record of records) change.records.push(record)
   shard.addClassic(group)
   // It is safe to ignore the result of `prepareRebalance`. No record has to be written until the rebalance completes,
   // which cannot happen before the members have rejoined.
   if (rebalanceReason !== undefined) prepareRebalance(env, group, rebalanceReason)
+  return true
 }
 
 function toClassicMember({ memberId, metadata }: Member): ClassicMember {

@@ -45,12 +45,18 @@ export function removeMembers(
   const change = new GroupChange(shard.env, group)
   const remaining = group.members.size - leaving.length
   const classic = group.index.classicMembers - leaving.filter(({ metadata }) => metadata.classic).length
-  if (isDowngradeDue(shard.env, remaining, classic)) {
+  const downgraded = (): boolean => {
     const gone = new Set(leaving)
     const staying = [...group.members.values()].filter((member) => !gone.has(member))
     const again = '; the group is classic again'
-    downgrade(shard, change, staying, typeof reason === 'string' ? reason + again : { late: reason.late + again })
-  } else {
+    return downgrade(
+      shard,
+      change,
+      staying,
+      typeof reason === 'string' ? reason + again : { late: reason.late + again },
+    )
+  }
+  if (!(isDowngradeDue(shard.env, remaining, classic) && downgraded())) {
     for (const { memberId } of leaving) change.removeMember(memberId)
     change.dropUnusedRegexes(leaving.map(({ metadata }) => metadata.topicRegex))
     change.rebalance(reason)

@@ -78,7 +78,8 @@ export function deleteGroup(shard: GroupShard, groupId: string): Outcome<GroupRe
   const group = shard.group(groupId)
   const response = group?.checkDelete() ?? ErrorCode.GROUP_ID_NOT_FOUND
   if (!group || response !== ErrorCode.NONE) return { records: [], response }
-  return { records: [...offsetTombstones(groupId, offsetsOf(shard, groupId)), ...group.tombstones()], response }
+  const records = [...offsetTombstones(groupId, offsetsOf(shard, groupId)), ...group.tombstones()]
+  return { records, response, isDivisible: true }
 }
 
 export interface OffsetDeletion {

@@ -230,7 +230,7 @@ export function targetCodec(sent: number, config: CheckConfig): Codec {
   return type === 'producer' ? (sent as Codec) : codecOf(type)
 }
 
-function levelOf(codec: Codec, config: CheckConfig): number | undefined {
+export function levelOf(codec: Codec, config: CheckConfig): number | undefined {
   if (codec === Codec.GZIP) return config['compression.gzip.level']
   return codec === Codec.ZSTD ? config['compression.zstd.level'] : undefined
 }
