@@ -52,6 +52,7 @@ export function checkedByBroker<R extends Resource>(
   request: Request<R>,
   apiKey?: typeof API_KEY.INCREMENTAL_ALTER_CONFIGS,
 ): SplitRequest<Request<R>, Response> {
+  const replacesAll = apiKey === undefined
   const times = new Map<string, number>()
   for (const resource of request.resources) times.set(keyOf(resource), (times.get(keyOf(resource)) ?? 0) + 1)
   const outcomes = new Map<R, Outcome>()
@@ -59,7 +60,7 @@ export function checkedByBroker<R extends Resource>(
     const twice = times.get(keyOf(resource))! > 1
     const problem = twice
       ? 'The request contains this resource more than once.'
-      : (problemOf(services, resource) ?? problemOfTls(services, context, resource, apiKey === undefined))
+      : (problemOf(services, resource, replacesAll) ?? problemOfTls(services, context, resource, replacesAll))
     const isLogger = resource.resourceType === BROKER_LOGGER && apiKey === API_KEY.INCREMENTAL_ALTER_CONFIGS
     if (problem !== undefined) outcomes.set(resource, { errorCode: INVALID_REQUEST, errorMessage: problem })
     else if (isLogger) outcomes.set(resource, changeLevels(services, context, resource, request.validateOnly))
@@ -79,7 +80,7 @@ export function checkedByController<R extends Resource>(
   const outcomes = new Map<R, Outcome>()
   for (const resource of request.resources) {
     if (resource.resourceType === BROKER_LOGGER && apiKey === API_KEY.INCREMENTAL_ALTER_CONFIGS) {
-      const problem = problemOf(services, resource)
+      const problem = problemOf(services, resource, false)
       if (problem !== undefined) outcomes.set(resource, { errorCode: INVALID_REQUEST, errorMessage: problem })
       else outcomes.set(resource, changeLevels(services, context, resource, request.validateOnly))
     } else if (addsCordon(services, resource) && refusalOf(resource) === NONE) outcomes.set(resource, UNCHECKED_CORDON)
@@ -139,7 +140,7 @@ function merged<R extends Resource>(
   })
 }
 
-function problemOf(services: Services, resource: Resource): string | undefined {
+function problemOf(services: Services, resource: Resource, replacesAll: boolean): string | undefined {
   const { resourceType, resourceName, configs } = resource
   if (new Set(configs.map(({ name }) => name)).size < configs.length) return 'The request changes a key more than once.'
   const without = configs.filter(
@@ -150,7 +151,12 @@ function problemOf(services: Services, resource: Resource): string | undefined {
     case RESOURCE.BROKER:
       return (
         (resourceName === '' ? undefined : problemOfNodeId(services, resourceName)) ??
-        services.configs.problemOfBrokerValues(services.image(), resourceName, setBy(resource))
+        services.configs.problemOfBrokerValues(
+          services.image(),
+          resourceName,
+          setBy(resource),
+          storedAfter(services, resource, replacesAll),
+        )
       )
     case BROKER_LOGGER:
       return problemOfNodeId(services, resourceName)
@@ -175,9 +181,15 @@ function problemOfTls(services: Services, context: RequestContext, resource: Res
   // Skip the check if the client is not authorized, because such a client must not be able to make the broker read key
   // store files. The controller will refuse the request anyway.
   if (refusalOfConfigs(services, context, 'ALTER_CONFIGS')(resource) !== NONE) return undefined
+  return services.problemOfTls?.(storedAfter(services, resource, replacesAll))
+}
+
+/** Returns the dynamic configs that a resource would have after a change. APPEND and SUBTRACT are left out. */
+function storedAfter(services: Services, resource: Resource, replacesAll: boolean): ReadonlyMap<string, string> {
+  const { resourceType, resourceName, configs } = resource
   const kept = new Map(replacesAll ? [] : services.image().configs.of(resourceType, resourceName))
   for (const { name, configOperation } of configs) if (configOperation === CONFIG_OPERATION.DELETE) kept.delete(name)
-  return services.problemOfTls?.(new Map([...kept, ...setBy(resource)]))
+  return new Map([...kept, ...setBy(resource)])
 }
 
 const withoutConfiguration = ({ resourceType }: Resource) => ({

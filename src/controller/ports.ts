@@ -64,13 +64,19 @@ export const FULL_ACCESS: Access = {
   mayDescribeConfigs: () => true,
 }
 
-/**
- * The static configuration of the controller's node. For min.insync.replicas and unclean.leader.election.enable, a
- * topic config or a cluster-wide default in the metadata takes precedence over the value here.
- */
-export type DecisionConfig = ControllerConfig & {
+/** The configs of a topic that the controller acts on. */
+export interface TopicSettings {
+  readonly 'min.insync.replicas': number
+  readonly 'unclean.leader.election.enable': boolean
+}
+
+/** The configuration of the controller's node. */
+export type DecisionConfig = Omit<ControllerConfig, keyof TopicSettings> & {
+  /** The static value, which becomes the cluster-wide default when eligible leader replicas are turned on. */
   readonly 'min.insync.replicas': number
   readonly 'odradek.auto.recover.enable'?: boolean
+  /** Returns the value with which this node describes a topic. */
+  topicValue<Name extends keyof TopicSettings>(image: MetadataImage, topic: string, name: Name): TopicSettings[Name]
 }
 
 /** What a controller operation needs besides the metadata image and the request. */

@@ -9,28 +9,18 @@ const UNCLEAN_ELECTION = 'unclean.leader.election.enable'
 
 export const isElrEnabled = (image: MetadataImage): boolean => (image.features.levels.get(FEATURE.ELR_VERSION) ?? 0) > 0
 
-/**
- * Returns the topic's own value for the config `key`, or else the cluster-wide default. Returns undefined if neither is
- * set, in which case the node's configuration applies.
- */
-const setInCluster = ({ configs }: MetadataImage, topic: string, key: string): string | undefined =>
-  configs.of(RESOURCE.TOPIC, topic).get(key) ?? configs.of(RESOURCE.BROKER, '').get(key)
-
 /** Returns a topic's min.insync.replicas, capped at the replication factor of the topic's first partition. */
 export function effectiveMinIsr(
   image: MetadataImage,
   topic: string,
-  config: Pick<DecisionConfig, typeof MIN_ISR>,
+  config: Pick<DecisionConfig, 'topicValue'>,
 ): number {
-  const set = setInCluster(image, topic, MIN_ISR)
   const factor = image.topics.byName.get(topic)?.partitions.get(0)?.replicas.length ?? Number.POSITIVE_INFINITY
-  return Math.min(set === undefined ? config[MIN_ISR] : Number(set), factor)
+  return Math.min(config.topicValue(image, topic, MIN_ISR), factor)
 }
 
-export function isUncleanElectionEnabled(image: MetadataImage, topic: string, config: DecisionConfig): boolean {
-  const set = setInCluster(image, topic, UNCLEAN_ELECTION)
-  return set === undefined ? config[UNCLEAN_ELECTION] : set === 'true'
-}
+export const isUncleanElectionEnabled = (image: MetadataImage, topic: string, config: DecisionConfig): boolean =>
+  config.topicValue(image, topic, UNCLEAN_ELECTION)
 
 /**
  * Returns the metadata records that change the dynamic configs of a resource, such as a topic. A change of

@@ -34,6 +34,28 @@ const LISTENER_PREFIX = 'listener.name.'
 /** Prefixes with which a key can be set for one listener, or for one mechanism of a listener. */
 const LISTENER_PREFIXES = [/^listener\.name\.[^.]+\./, /^listener\.name\.[^.]+\.[^.]+\./]
 
+interface LockOut {
+  readonly keys: readonly string[]
+  readonly holds: (values: Readonly<Record<string, unknown>>) => boolean
+  readonly message: string
+}
+
+const [PER_IP, PER_IP_OVERRIDES] = ['max.connections.per.ip', 'max.connections.per.ip.overrides']
+
+/** The limits of connections with which no client can connect. */
+export const LOCK_OUTS: readonly LockOut[] = [
+  {
+    keys: ['max.connections'],
+    holds: (values) => values['max.connections'] === 0,
+    message: 'max.connections=0 lets no client connect: give at least 1',
+  },
+  {
+    keys: [PER_IP, PER_IP_OVERRIDES],
+    holds: (values) => values[PER_IP] === 0 && itemsOf(String(values[PER_IP_OVERRIDES])).length === 0,
+    message: `${PER_IP}=0 lets no client connect: name exceptions in ${PER_IP_OVERRIDES}`,
+  },
+]
+
 /** Returns the key of the table that a name stands for, which may have the prefix of a listener. */
 export const withoutListener = (table: ConfigTable, name: string): string | undefined =>
   LISTENER_PREFIXES.map((prefix) => name.replace(prefix, '')).find((key) => Object.hasOwn(table, key))

@@ -8,7 +8,7 @@ import {
   parseValue,
   synonymOf,
 } from '../base/config.ts'
-import { mayBeSecret, problemOfBrokerValues, withoutListener } from './broker-values.ts'
+import { LOCK_OUTS, mayBeSecret, problemOfBrokerValues, withoutListener } from './broker-values.ts'
 import { clientMetricsKeys, problemOfClientMetrics } from './client-metrics.ts'
 import { groupKeys, problemOfGroupConfig } from './group-config.ts'
 import { type MetadataImage, RESOURCE } from './image.ts'
@@ -92,17 +92,34 @@ export class EffectiveConfig {
    * this release cannot parse are ignored.
    */
   topicValues<Table extends ConfigTable>(table: Table, image: MetadataImage, topic: string): ConfigOf<Table> {
+    const defaults = this.#defaultsOfTopics(table, image)
+    const own = topicOverrides(image, topic)
+    if (own.size === 0) return defaults
+    const values: Record<string, unknown> = { ...defaults }
+    apply(table, own, values)
+    return values as ConfigOf<Table>
+  }
+
+  /** Returns one of `topicValues`, without parsing the others. */
+  topicValue<Table extends ConfigTable, Name extends keyof Table & string>(
+    table: Table,
+    image: MetadataImage,
+    topic: string,
+    name: Name,
+  ): ConfigOf<Table>[Name] {
+    const text = topicOverrides(image, topic).get(name)
+    const parsed = text === undefined ? undefined : parseValue(table, name, text)
+    return parsed?.ok ? (parsed.value as ConfigOf<Table>[Name]) : this.#defaultsOfTopics(table, image)[name]
+  }
+
+  #defaultsOfTopics<Table extends ConfigTable>(table: Table, image: MetadataImage): ConfigOf<Table> {
     const overrides = this.#overrides(image)
     let known = this.#topicDefaults.get(table)
     if (known === undefined || !isSame(known.overrides, overrides)) {
       known = { overrides, values: defaultsFromSynonyms(table, this.brokerValues(image)) }
       this.#topicDefaults.set(table, known)
     }
-    const own = topicOverrides(image, topic)
-    if (own.size === 0) return known.values as ConfigOf<Table>
-    const values: Record<string, unknown> = { ...known.values }
-    apply(table, own, values)
-    return values as ConfigOf<Table>
+    return known.values as ConfigOf<Table>
   }
 
   /** Returns this broker's effective config values. Settings that are read only at startup ignore dynamic overrides. */
@@ -117,11 +134,39 @@ export class EffectiveConfig {
   }
 
   /**
-   * Validates dynamic broker configs. Returns an error message, or undefined if they are valid. `broker` is a broker
-   * id, or the empty string for the defaults of all brokers.
+   * Validates a change of dynamic broker configs. Returns an error message, or undefined if it is valid.
+   *
+   * @param broker a broker id, or the empty string for the defaults of all brokers
+   * @param wanted the values that the change sets
+   * @param after all dynamic configs of `broker` after the change
    */
-  problemOfBrokerValues(image: MetadataImage, broker: string, wanted: ReadonlyMap<string, string>): string | undefined {
-    return problemOfBrokerValues(this.#allKeys(), this.#allValues(image), wanted, broker === '')
+  problemOfBrokerValues(
+    image: MetadataImage,
+    broker: string,
+    wanted: ReadonlyMap<string, string>,
+    after: ReadonlyMap<string, string> = wanted,
+  ): string | undefined {
+    const level = broker === '' ? 'defaults' : 'own'
+    return (
+      problemOfBrokerValues(this.#allKeys(), this.#allValues(image), wanted, broker === '') ??
+      this.#lockOutBy(this.#overrides(image), level, after)
+    )
+  }
+
+  #lockOutBy(before: Overrides, level: keyof Overrides, after: ReadonlyMap<string, string>): string | undefined {
+    const values = { ...this.#static.values }
+    applyLevels(this.#static.brokerTable, { ...before, [level]: after }, values)
+    const isChanged = (name: string) => after.get(name) !== before[level].get(name)
+    return LOCK_OUTS.find(({ keys, holds }) => keys.some(isChanged) && holds(values) && !holds(this.#static.values))
+      ?.message
+  }
+
+  /** Returns why stored limits of connections are ignored, if they are. */
+  ignoredLockOuts(image: MetadataImage): string[] {
+    const values = { ...this.#static.values }
+    applyLevels(this.#static.brokerTable, this.#overrides(image), values)
+    const effective = this.brokerValues(image)
+    return LOCK_OUTS.filter(({ holds }) => holds(values) && !holds(effective)).map(({ message }) => message)
   }
 
   /**
@@ -329,9 +374,21 @@ function apply(
  * Applies the dynamic broker configs to `values`: first the cluster-wide defaults, then this broker's own overrides.
  * Only keys that can change without a restart are applied. Per-broker keys ignore the cluster-wide defaults.
  */
-function applyOverrides(table: ConfigTable, { own, defaults }: Overrides, values: Record<string, unknown>): void {
+function applyLevels(table: ConfigTable, { own, defaults }: Overrides, values: Record<string, unknown>): void {
   apply(table, defaults, values, ({ update, needsRestart }) => update === 'cluster-wide' && !needsRestart)
   apply(table, own, values, ({ update, needsRestart }) => update !== 'read-only' && !needsRestart)
+}
+
+/** As `applyLevels`, but skips a level whose limits would let no client connect, not even one that corrects them. */
+function applyOverrides(table: ConfigTable, overrides: Overrides, values: Record<string, unknown>): void {
+  const statics = { ...values }
+  applyLevels(table, overrides, values)
+  for (const { keys, holds } of LOCK_OUTS) {
+    if (!holds(values)) continue
+    const ofCluster = { ...statics }
+    applyLevels(table, { ...overrides, own: new Map() }, ofCluster)
+    for (const name of keys) values[name] = (holds(ofCluster) ? statics : ofCluster)[name]
+  }
 }
 
 function entry(

@@ -33,6 +33,7 @@ const TOPIC_ON_DEMAND_MS = 5000
  * The parts of a running node: its broker and controller roles, and what both roles share, such as the metadata quorum.
  */
 export interface NodeComponents {
+  readonly live: NodeResources['live']
   readonly logs: NodeResources['logs']
   readonly registry: NodeResources['registry']
   readonly tls: NodeResources['tls']
@@ -122,6 +123,7 @@ export function createComponents(resources: NodeResources): NodeComponents {
     scrubber.reconfigured()
   })
   return {
+    live,
     logs,
     registry: resources.registry,
     tls: resources.tls,

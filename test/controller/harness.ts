@@ -5,7 +5,13 @@ import { controllerConfig } from '../../src/controller/config.ts'
 import { configRules } from '../../src/controller/config-rules.ts'
 import { Controller, type ControllerOptions } from '../../src/controller/controller.ts'
 import { freshFeatureRecords } from '../../src/controller/features.ts'
-import { type DecisionConfig, type DecisionContext, FULL_ACCESS, type RecordLog } from '../../src/controller/ports.ts'
+import {
+  type DecisionConfig,
+  type DecisionContext,
+  FULL_ACCESS,
+  type RecordLog,
+  type TopicSettings,
+} from '../../src/controller/ports.ts'
 import { topicConfig } from '../../src/log/topic-config.ts'
 import { MetadataDelta } from '../../src/metadata/delta.ts'
 import { EffectiveConfig } from '../../src/metadata/effective-config.ts'
@@ -21,8 +27,6 @@ export const directoryOf = (id: number): string => Buffer.alloc(16, 0x40 + id).t
 export const incarnationOf = (id: number, life = 0): string =>
   Buffer.alloc(16, 0x80 + 8 * life + id).toString('base64url')
 
-export const decisionConfig: DecisionConfig = { ...defaultsOf(controllerConfig), 'min.insync.replicas': 1 }
-
 const brokerTable = configTable({
   'min.insync.replicas': int({ default: 1, min: 1, update: 'cluster-wide', doc: 'Default of the topic key.' }),
   'log.segment.bytes': int({ default: 1073741824, update: 'cluster-wide', doc: 'Default of the topic key.' }),
@@ -33,15 +37,28 @@ const brokerTable = configTable({
   }),
 })
 
-const rules = configRules(
-  { topic: topicConfig, broker: brokerTable },
+const effectiveWith = (values: object = {}) =>
   new EffectiveConfig(1, {
     topicTable: topicConfig,
     brokerTable,
     given: new Map(),
-    values: defaultsOf(brokerTable),
-  }),
-)
+    values: { ...defaultsOf(brokerTable), ...values },
+  })
+
+/** Returns the configuration of a controller whose file has these values. */
+export function decisionConfigWith(values: Partial<DecisionConfig & TopicSettings>): DecisionConfig {
+  const effective = effectiveWith(values)
+  return {
+    ...defaultsOf(controllerConfig),
+    'min.insync.replicas': 1,
+    ...values,
+    topicValue: (image, topic, name) => effective.topicValue(topicConfig, image, topic, name),
+  }
+}
+
+export const decisionConfig = decisionConfigWith({})
+
+const rules = configRules({ topic: topicConfig, broker: brokerTable }, effectiveWith())
 
 export function contextOf(change: Partial<DecisionContext> = {}): DecisionContext {
   const { random } = createMemorySystem(1)

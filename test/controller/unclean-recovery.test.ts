@@ -1,22 +1,25 @@
 import t from 'tap'
 import { silentLogger } from '../../src/base/logger.ts'
 import type { LogEnd } from '../../src/controller/most-complete.ts'
-import type { DecisionConfig } from '../../src/controller/ports.ts'
 import { UncleanRecovery } from '../../src/controller/unclean-recovery.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'
 import { brokerRecord } from '../../src/metadata/image-records.ts'
-import { clusterOf, decisionConfig, directoryOf, replayed } from './harness.ts'
+import { clusterOf, decisionConfigWith, directoryOf, replayed } from './harness.ts'
 import { partitionIn, TOPIC, withTopic } from './partitions.ts'
 
 /** A partition on the brokers 1 to 3 without a clean replica. Broker 1 was its last leader. */
-function recovering(away: number[] = [], config: Partial<DecisionConfig> = {}, state: Partial<PartitionImage> = {}) {
+function recovering(
+  away: number[] = [],
+  config: Parameters<typeof decisionConfigWith>[0] = {},
+  state: Partial<PartitionImage> = {},
+) {
   const brokers = [1, 2, 3].map((id) => ({ id, fenced: away.includes(id) }))
   let image = withTopic(clusterOf(...brokers), { leader: -1, isr: [], lastKnownElr: [1], ...state })
   const lines: string[] = []
-  const recovery = new UncleanRecovery(
-    { ...decisionConfig, ...config },
-    { ...silentLogger, warn: (line) => lines.push(line) },
-  )
+  const recovery = new UncleanRecovery(decisionConfigWith(config), {
+    ...silentLogger,
+    warn: (line) => lines.push(line),
+  })
   const usual = { topicId: TOPIC.topicId, partition: 0, leaderEpoch: 5, lastEpoch: 4, endOffset: 10, damagedOffsets: 0 }
   return {
     lines,

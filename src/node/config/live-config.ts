@@ -1,6 +1,6 @@
 import type { ConfigTable } from '../../base/config.ts'
 import type { Logger } from '../../base/logger.ts'
-import { topicConfig } from '../../log/topic-config.ts'
+import { type TopicConfig, topicConfig } from '../../log/topic-config.ts'
 import type { MetadataDelta } from '../../metadata/delta.ts'
 import { EffectiveConfig } from '../../metadata/effective-config.ts'
 import { groupKeys } from '../../metadata/group-config.ts'
@@ -47,12 +47,18 @@ export class LiveConfig {
     this.#resources = ['', String(nodeId)].map((name) => resourceKey(RESOURCE.BROKER, name))
   }
 
+  /** Returns one effective config of a topic in any image, also one that is not committed yet. */
+  readonly topicValue = <Name extends keyof TopicConfig>(image: MetadataImage, topic: string, name: Name) =>
+    this.effective.topicValue(topicConfig, image, topic, name)
+
   /** Applies the dynamic broker configs of a new metadata image. Returns whether a value changed. */
   apply(delta: MetadataDelta, image: MetadataImage): boolean {
     this.#warnOfOverrides(delta, image)
     const touched = this.#resources.filter((resource) => delta.configs.has(resource))
     if (touched.length === 0) return false
     for (const resource of touched) this.#warn(resource, image.configs.resources.get(resource) ?? NOTHING)
+    for (const reason of this.effective.ignoredLockOuts(image))
+      this.#logger.warn(`a dynamic config is ignored: ${reason}`)
     const live = this.values as Record<string, unknown>
     const wanted = this.effective.brokerValues(image)
     const text = (name: string, value: unknown) => brokerConfig[name as keyof BrokerConfig].format(value as never)

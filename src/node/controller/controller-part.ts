@@ -117,8 +117,7 @@ function controllerRole({ resources, measurements }: ControllerPartOptions): Con
         counters: measurements.controller,
         rules: configRules({ topic: topicConfig, broker: brokerConfig }, live.effective),
         ignoresCase: logs.ignoresCase,
-        // The controller falls back on this node's static config for any key that the cluster metadata does not set.
-        config: setup.config.values,
+        config: { ...setup.config.values, topicValue: live.topicValue },
         system,
         logger,
         kraftVersion: () => quorum.kraftVersion,

@@ -18,8 +18,7 @@ export interface Readiness {
   readonly reason?: string
 }
 
-type MinIsr = { readonly 'min.insync.replicas': number }
-type ProbedNode = Pick<AdminOptions, 'components' | 'status'> & { readonly config: MinIsr }
+type ProbedNode = Pick<AdminOptions, 'components' | 'status'>
 
 /** One broker that is not ready keeps a disruption budget from evicting the others. Two keep it from evicting any. */
 const MAX_HOLDING_BACK = 2
@@ -75,7 +74,7 @@ export class Probes {
     const reason = staysReady ? undefined : backlogOf(this.#nodeId, open)
     if (reason !== undefined) return { status: 'catching-up', reason }
     this.#ready.add(open)
-    const fragile = holdsBackFor(this.#nodeId, open.loader.image, this.#node.config)
+    const fragile = holdsBackFor(this.#nodeId, open.loader.image, open.live)
     if (fragile === undefined) return { status: 'ready' }
     return {
       status: 'catching-up',
@@ -91,7 +90,7 @@ export const isFenced = (nodeId: number, { cluster }: MetadataImage): boolean =>
  * Returns the partitions that lack this broker and would fall below min.insync.replicas if another one stopped. Only the
  * lagging brokers with the lowest ids get a result, so that some broker always stays ready.
  */
-function holdsBackFor(nodeId: number, image: MetadataImage, config: MinIsr): Set<string> | undefined {
+function holdsBackFor(nodeId: number, image: MetadataImage, config: NodeComponents['live']): Set<string> | undefined {
   const lagging = new Set<number>()
   const own = new Set<string>()
   for (const { name, partitions } of image.topics.byId.values()) {

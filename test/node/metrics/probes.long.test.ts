@@ -7,7 +7,6 @@ const STATUS = { up: 'ok', starting: 'starting', stopping: 'stopping', down: 'st
 
 const probesOf = (node: SimNode) =>
   new Probes(node.id, {
-    config: { 'min.insync.replicas': 1 },
     components: () => node.components,
     status: () => STATUS[node.state],
   })
