@@ -36,6 +36,8 @@ const VERSION = 1
 const CRC_AT = 2
 const ENTRIES_AT = CRC_AT + 4
 
+export const snapshotCrc = (bytes: Buffer): number => bytes.readUInt32BE(CRC_AT)
+
 export function encodeProducerSnapshot(producerEntries: readonly ProducerEntry[]): Buffer {
   const writer = new Writer()
   writer.int16(VERSION)

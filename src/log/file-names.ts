@@ -16,6 +16,8 @@ export const OFFSET_INDEX_SUFFIX = '.index'
 export const TIME_INDEX_SUFFIX = '.timeindex'
 export const TXN_INDEX_SUFFIX = '.txnindex'
 export const SNAPSHOT_SUFFIX = '.snapshot'
+/** Beside a producer snapshot: see `EarlierBatchFiles`. Apache Kafka has no such file. */
+export const BATCHES_SUFFIX = '.batches'
 export const DELETED_SUFFIX = '.deleted'
 export const CLEANED_SUFFIX = '.cleaned'
 export const SWAP_SUFFIX = '.swap'
@@ -126,6 +128,10 @@ export function offsetOfFile(name: string): number | undefined {
   const match = /^(\d{20})\./.exec(name)
   return match ? Number(match[1]) : undefined
 }
+
+/** Returns the offsets in the names that end in `suffix`, in ascending order. */
+export const offsetsOfFiles = (names: Iterable<string>, suffix: string): number[] =>
+  [...names].flatMap((name) => (name.endsWith(suffix) ? (offsetOfFile(name) ?? []) : [])).sort((a, b) => a - b)
 
 export interface TopicPartition {
   topic: string

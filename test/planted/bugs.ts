@@ -24,6 +24,19 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   ...UNDONE_FIXES,
   ...DROPPED_REASONS,
   {
+    name: 'snapshot-keeps-one-batch',
+    breaks: "a leader recognizes the retry of each of a producer's last five batches",
+    simulatorFlags: ['--minutes', '0.3'],
+    likelySeeds: [8, 36, 51],
+    patches: [
+      {
+        file: 'src/log/state/producers/producer-state.ts',
+        find: 'earlier?.get(row.producerId)?.concat(last) ?? [last]',
+        replace: '[last]',
+      },
+    ],
+  },
+  {
     name: 'outdated-epochs-outvote-last-batch',
     breaks: 'an outdated side file calls no record damaged',
     tests: ['test/log/dirs/damaged-checkpoints.test.ts'],

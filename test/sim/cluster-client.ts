@@ -2,7 +2,7 @@ import type { MetadataResponse } from '../../protocol/api/03-metadata.ts'
 import { API_KEY, type ApiKey, type ApiOf } from '../../protocol/api/index.ts'
 import type { HostPort } from '../../src/base/network.ts'
 import type { System } from '../../src/base/ports.ts'
-import { Peer, PeerError, type SendOptions } from '../../src/net/peer.ts'
+import { Peer, PeerError, type PeerOptions, type SendOptions } from '../../src/net/peer.ts'
 import type { SaslClientAuthenticator } from '../../src/net/sasl-client-authenticator.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import type { ApiVersions } from './client-versions.ts'
@@ -24,6 +24,8 @@ export interface Leader {
 export class ClusterClient {
   readonly name: string
   readonly random: SeededRandom
+  /** The library that new connections name. Without one they pass for those of a node. */
+  software: PeerOptions['software']
   readonly #system: Pick<System, 'network' | 'timers' | 'clock'>
   readonly #bootstrap: readonly HostPort[]
   readonly #versions: ApiVersions
@@ -184,6 +186,7 @@ export class ClusterClient {
         connectTimeoutMs: METADATA_TIMEOUT_MS,
         requestTimeoutMs: REQUEST_TIMEOUT_MS,
         login: this.#login,
+        ...(this.software && { software: this.software }),
       })
       this.#connections.set(key, connecting)
       const made = connecting

@@ -12,6 +12,7 @@ import type { World } from './world.ts'
 const MAX_RECORDS = 4
 /** Number of attempts after which a producer that is not idempotent drops a batch. */
 const MAX_TRIES = 3
+const JAVA_CLIENT = { name: 'apache-kafka-java', version: '4.4.0' }
 
 export interface ProducerOptions {
   readonly topic: string
@@ -33,11 +34,13 @@ export interface ProducerOptions {
 }
 
 interface Batch {
-  readonly sequence: number
+  sequence: number
   readonly values: readonly string[]
   /** The time of the first attempt to send this batch. */
   readonly sentMs: number
   tries: number
+  /** The replicas of the nodes that ran at the first attempt. */
+  readonly replicas: readonly (Partition | undefined)[]
 }
 
 /** The errors after which the producer sends a batch again. An unexpected error fails the simulation. */
@@ -54,7 +57,8 @@ export const RETRIABLE: readonly ErrorCode[] = [
 
 /**
  * A simulated producer that writes to one partition. The producer keeps track of every acknowledged record, so that the
- * simulator can later check that none was lost.
+ * simulator can later check that none was lost. An idempotent one names itself as the Java client, and reacts to errors
+ * as that client does.
  */
 export class Producer {
   readonly options: ProducerOptions
@@ -64,7 +68,12 @@ export class Producer {
   readonly #history: History
   readonly #name: string
   #producerId = -1
+  #epoch = 0
   #sequence = 0
+  /** The sequence number that follows the newest acknowledged batch. */
+  #afterAcknowledged = 0
+  /** Describes the first answer on which a producer of librdkafka would have failed for good. */
+  #fatalAnswer: string | undefined
   /** Each leader from this epoch on has all acknowledged batches. */
   #acknowledgedEpoch = -1
   /** Number of records created so far. */
@@ -79,6 +88,7 @@ export class Producer {
     this.#history = history
     this.options = options
     this.#name = client.name
+    if (options.idempotent) client.software = JAVA_CLIENT
   }
 
   /** Makes the producer stop creating batches. It keeps sending the batches that are still pending. */
@@ -124,7 +134,8 @@ export class Producer {
     const count = 1 + this.#client.random.below(MAX_RECORDS)
     const values = Array.from({ length: count }, (_, i) => `${this.#name}:${this.#sent + i}`)
     this.#sent += count
-    const batch = { sequence: this.#sequence, values, sentMs: this.#world.time.wallMs(), tries: 0 }
+    const replicas = this.#world.nodes.map(({ id }) => this.#replicaOn({ id }))
+    const batch = { sequence: this.#sequence, values, sentMs: this.#world.time.wallMs(), tries: 0, replicas }
     this.#sequence += count
     return batch
   }
@@ -134,18 +145,34 @@ export class Producer {
     const batches = this.#pending
     // Only a broker that lacks the batch before may find a batch out of order. Apache Kafka's client then retries too.
     let mayLackPrevious = this.#isBehind(leader)
+    if (this.#needsEarlierBatches(leader)) this.#world.count('retries of a batch that a producer snapshot lacks')
     const outcomes = await Promise.all(batches.map((batch) => this.#send(leader, batch)))
+    let needsEpoch = false
     for (const [index, code] of outcomes.entries()) {
-      this.#checkResult(batches[index]!, code, mayLackPrevious)
+      const batch = batches[index]!
+      this.#checkResult(batch, code, mayLackPrevious)
       mayLackPrevious ||= code !== ErrorCode.NONE
+      needsEpoch ||= code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && batch.sequence === this.#afterAcknowledged
+      if (code === ErrorCode.NONE)
+        this.#afterAcknowledged = Math.max(this.#afterAcknowledged, batch.sequence + batch.values.length)
     }
-    if (outcomes.some((code, index) => this.#isOutcomeUnknown(batches[index]!, code))) this.#resetProducerId()
-    else
-      this.#pending = batches.filter((batch, index) => {
-        const isDone = outcomes[index] === ErrorCode.NONE
-        return !isDone && (this.options.idempotent || batch.tries < MAX_TRIES)
-      })
+    this.#pending = batches.filter((batch, index) => {
+      const isDone = outcomes[index] === ErrorCode.NONE
+      return !isDone && (this.options.idempotent || batch.tries < MAX_TRIES)
+    })
+    if (needsEpoch) this.#bumpEpoch()
     return this.#pending.length === 0
+  }
+
+  /** Returns whether the leader has started from a snapshot that was taken after two of the pending batches. */
+  #needsEarlierBatches(leader: Leader): boolean {
+    const replica = this.#replicaOn(leader)
+    const [first, second] = this.#pending
+    if (!replica?.isLeader || second === undefined || first!.replicas.includes(replica)) return false
+    const { producers, snapshots } = replica.log.producers
+    const lastSequence = second.sequence + second.values.length - 1
+    const stored = producers.get(this.#producerId)?.batches.find((batch) => batch.lastSequence === lastSequence)
+    return stored !== undefined && stored.lastOffset < (snapshots.latest() ?? 0)
   }
 
   /** Returns whether the broker has yet to learn of the leader epoch of the last acknowledged batch. */
@@ -154,7 +181,7 @@ export class Producer {
     return replica !== undefined && replica.leaderEpoch < this.#acknowledgedEpoch
   }
 
-  #replicaOn({ id }: Leader): Partition | undefined {
+  #replicaOn({ id }: Pick<Leader, 'id'>): Partition | undefined {
     return this.#world.nodes[id - 1]?.components?.broker?.replicas.partition(this.options.topic, this.options.partition)
   }
 
@@ -178,7 +205,7 @@ export class Producer {
   #encode({ values, sequence }: Batch): Buffer {
     const timestamp = Math.floor(this.#world.time.wallMs())
     const producer =
-      this.#producerId < 0 ? {} : { producerId: this.#producerId, producerEpoch: 0, baseSequence: sequence }
+      this.#producerId < 0 ? {} : { producerId: this.#producerId, producerEpoch: this.#epoch, baseSequence: sequence }
     return buildBatch({
       records: values.map((value) => ({
         timestamp,
@@ -207,18 +234,17 @@ export class Producer {
   }
 
   /**
-   * Returns true if a batch may be in the log even though its retry was rejected. After loading a producer snapshot, a
-   * broker remembers only the producer's last batch. A retry of an older batch is then not recognized as a duplicate,
-   * and gets OUT_OF_ORDER_SEQUENCE_NUMBER.
+   * The Java client does this if the batch after its last acknowledged one is out of order. No broker can recognize the
+   * renumbered batches, so those that are already in the log are stored again.
    */
-  #isOutcomeUnknown({ tries }: Batch, code: ErrorCode | undefined): boolean {
-    return code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && tries > 1 && this.options.window > 1
-  }
-
-  #resetProducerId(): void {
-    this.#pending = []
-    this.#producerId = -1
+  #bumpEpoch(): void {
+    this.#epoch++
     this.#sequence = 0
+    this.#afterAcknowledged = 0
+    for (const batch of this.#pending) {
+      batch.sequence = this.#sequence
+      this.#sequence += batch.values.length
+    }
   }
 
   /**
@@ -238,17 +264,15 @@ export class Producer {
       must(number > last, 'a duplicate or reordered record', () => `${this.#name}: ${value} follows record ${last}`)
       last = number
     }
+    must(this.#fatalAnswer === undefined, 'unexpected error for a producer', () => this.#fatalAnswer!)
   }
 
   #checkResult(batch: Batch, code: ErrorCode | undefined, mayLackPrevious: boolean): void {
     if (code === undefined || code === ErrorCode.NONE || RETRIABLE.includes(code)) return
     if (code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && mayLackPrevious) return
-    if (this.#isOutcomeUnknown(batch, code)) return
-    must(
-      false,
-      'unexpected error for a producer',
-      () =>
-        `${this.#name}: ${this.options.topic}-${this.options.partition} rejects ${batch.values[0]} with ${errorName(code)}`,
-    )
+    const answer = `${this.#name}: ${this.options.topic}-${this.options.partition} rejects ${batch.values[0]} with ${errorName(code)}`
+    must(code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, 'unexpected error for a producer', () => answer)
+    // The run goes on, so that it also shows the duplicates which the Java client writes next.
+    this.#fatalAnswer ??= answer
   }
 }

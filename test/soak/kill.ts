@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { API_KEY } from '../../protocol/api/index.ts'
@@ -64,7 +64,6 @@ class KillSoak {
   #program: Program | undefined
   #acknowledgments = 0
   #records = 0
-  #wasStopped = false
   #atAcknowledgment: (() => void) | undefined
   readonly #startMs: number[] = []
   readonly #counts = { killed: 0, stopped: 0, killedAtStart: 0 }
@@ -183,7 +182,6 @@ class KillSoak {
     else {
       await program.kill()
       this.#counts.killed++
-      this.#wasStopped = false
     }
     failed.catch(() => {})
     await Promise.all(running)
@@ -195,7 +193,6 @@ class KillSoak {
     const { code, signal } = await within(STALLED_MS, 'the broker did not stop', program.exited)
     expect(code === 0, () => `the broker exited with ${code ?? signal} after SIGTERM under load`)
     this.#counts.stopped++
-    this.#wasStopped = true
   }
 
   async #verify(broker: RunningBroker): Promise<void> {
@@ -207,10 +204,6 @@ class KillSoak {
       const checked = await verifyFrom(peer, partition, verifiedEnd, verifiedNumber, this.#firstTimestamp)
       partition.verifiedEnd = checked.end
       partition.verifiedNumber = checked.lastNumber
-      partition.snapshotOffsets = readdirSync(join(this.dataDir, partition.name))
-        .filter((file) => file.endsWith('.snapshot'))
-        .map((file) => Number.parseInt(file, 10))
-        .filter((offset) => this.#wasStopped || offset < checked.end)
     }
     for (const group of this.#groups) await group.verify(peer)
     await this.#topics.verify(peer)
@@ -260,7 +253,6 @@ class KillSoak {
     process.stdout.write(
       `${round}/${this.#options.count} rounds: ${this.#records} records in ${this.#acknowledgments} acknowledged requests; ` +
         `killed ${killed}, killed while starting ${killedAtStart}, stopped ${stopped}; ` +
-        `${this.#producers.reduce((sum, { undetected }) => sum + undetected, 0)} resent batches not detected as duplicates; ` +
         `started in ${Math.round(times[times.length >> 1]!)} ms (median), ${Math.round(times.at(-1)!)} ms (longest)\n`,
     )
   }

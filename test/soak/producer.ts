@@ -1,6 +1,6 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { Codec } from '../../protocol/compression/index.ts'
-import { ErrorCode, errorName } from '../../protocol/errors.ts'
+import { errorName } from '../../protocol/errors.ts'
 import { addToSequence } from '../../protocol/records/batch.ts'
 import { buildBatch } from '../../protocol/records/build.ts'
 import { type Peer, PeerError } from '../../src/net/peer.ts'
@@ -17,7 +17,6 @@ const PRODUCE_VERSIONS = [7, 8, 9, 11, 12]
  * detects duplicates only among a producer's last five batches.
  */
 const MAX_IN_FLIGHT = 5
-const { OUT_OF_ORDER_SEQUENCE_NUMBER } = ErrorCode
 const LAST_SEQUENCE = 2 ** 31 - 1
 
 interface Batch {
@@ -54,12 +53,6 @@ export class SoakPartition {
   /** All records below this offset were verified. */
   verifiedEnd = 0
   /**
-   * The offsets at which the broker took a producer snapshot: at each segment roll and clean shutdown. A snapshot keeps
-   * only each producer's last batch, so a restarted broker cannot recognize retries of earlier batches. The test must
-   * tolerate those duplicates.
-   */
-  snapshotOffsets: readonly number[] = []
-  /**
    * The number of the last record that the test has read back and checked. The producer numbers its records from 0.
    * Without idempotence, these numbers can differ from the offsets.
    */
@@ -74,14 +67,6 @@ export class SoakPartition {
 
   get name(): string {
     return `${this.topic}-${this.index}`
-  }
-
-  /**
-   * Returns true if the batch is in the log, but may be missing from the broker's producer state. The broker would then
-   * not recognize a retry of the batch as a duplicate.
-   */
-  mayBeForgotten({ first, count }: Batch): boolean {
-    return first + count <= this.verifiedEnd && this.snapshotOffsets.some((offset) => first + count < offset)
   }
 
   acknowledge({ first, count }: Batch, baseOffset: number): void {
@@ -112,11 +97,6 @@ export class SoakProducer {
   #unanswered: Request[] = []
   #producerId = -1
   readonly producerIds: number[] = []
-  /**
-   * The number of resent batches that the broker did not detect as duplicates. That can happen after a restart, because
-   * a producer snapshot holds only each producer's last batch.
-   */
-  undetected = 0
 
   constructor(
     partitions: readonly SoakPartition[],
@@ -229,11 +209,6 @@ export class SoakProducer {
         .find((response) => response.name === topic)
         ?.partitionResponses.find((response) => response.index === index)
       expect(answer !== undefined, () => `${name}: the response has no result for record ${batch.first}`)
-      if (answer.errorCode === OUT_OF_ORDER_SEQUENCE_NUMBER && batch.partition.mayBeForgotten(batch)) {
-        this.undetected++
-        batch.partition.acknowledge(batch, batch.first)
-        continue
-      }
       expect(
         answer.errorCode === 0,
         () =>

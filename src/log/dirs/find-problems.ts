@@ -1,4 +1,5 @@
 import path from 'node:path'
+import { decodeEarlierBatches } from '../../../protocol/checkpoint/earlier-batches.ts'
 import { decodeMetaProperties } from '../../../protocol/checkpoint/meta-properties.ts'
 import { decodeOffsetCheckpoint } from '../../../protocol/checkpoint/offset-checkpoint.ts'
 import { decodePartitionMetadata } from '../../../protocol/checkpoint/partition-metadata.ts'
@@ -10,6 +11,7 @@ import { type Disk, DiskError } from '../../base/disk.ts'
 import { silentLogger } from '../../base/logger.ts'
 import { readLimited } from '../../base/read-limited.ts'
 import {
+  BATCHES_SUFFIX,
   CLEANED_SUFFIX,
   DELETED_SUFFIX,
   LOG_SUFFIX,
@@ -153,7 +155,8 @@ function problemOfName(name: string, names: readonly string[]): string | undefin
     const log = nameOf(offset, LOG_SUFFIX)
     return names.includes(log) || names.includes(log + SWAP_SUFFIX) ? undefined : `its segment ${log} is missing`
   }
-  const isKnown = (offset !== undefined && name.endsWith(SNAPSHOT_SUFFIX)) || OTHERS.test(name)
+  const isKnown =
+    (offset !== undefined && (name.endsWith(SNAPSHOT_SUFFIX) || name.endsWith(BATCHES_SUFFIX))) || OTHERS.test(name)
   return isKnown ||
     isFirstSegmentMark(name) ||
     isUnsyncedMark(name) ||
@@ -165,6 +168,7 @@ function problemOfName(name: string, names: readonly string[]): string | undefin
 
 const DECODERS: readonly [name: RegExp, decode: (bytes: Buffer) => unknown, maxBytes?: number][] = [
   [/^\d{20}\.snapshot$/, decodeProducerSnapshot, MAX_SNAPSHOT_BYTES],
+  [/^\d{20}\.batches$/, decodeEarlierBatches, MAX_SNAPSHOT_BYTES],
   [/^partition\.metadata$/, (bytes) => decodePartitionMetadata(bytes.toString())],
   [/^quorum-state$/, (bytes) => decodeQuorumState(bytes.toString())],
   [/-offset-checkpoint$/, (bytes) => decodeOffsetCheckpoint(bytes.toString()), MAX_CHECKPOINT_BYTES],

@@ -1,4 +1,5 @@
 import { basename } from 'node:path'
+import { decodeEarlierBatches } from '../../../../protocol/checkpoint/earlier-batches.ts'
 import { decodeProducerSnapshot } from '../../../../protocol/checkpoint/producer-snapshot.ts'
 import { DecodeError, ProtocolError } from '../../../../protocol/errors.ts'
 import type { BatchView } from '../../../../protocol/records/batch.ts'
@@ -30,6 +31,7 @@ const KINDS: readonly [name: RegExp, dump: Dump][] = [
   [/^\d{20}\.timeindex(\.(deleted|cleaned|swap))?$/, dumpTimeIndex],
   [/^\d{20}\.txnindex(\.(deleted|cleaned|swap))?$/, dumpTxnIndex],
   [/^\d{20}\.snapshot(\.deleted)?$/, dumpProducers],
+  [/^\d{20}\.batches$/, dumpEarlierBatches],
   [
     /^(leader-epoch-checkpoint|[a-z-]+-offset-checkpoint|partition\.metadata|meta\.properties|quorum-state|\.kafka_cleanshutdown)$/,
     dumpText,
@@ -116,6 +118,11 @@ function dumpProducers(file: string, { disk, write }: DumpOptions): void {
     const batch = lastOffset < 0 ? {} : { lastSequence, lastOffset, offsetDelta, timestamp }
     write(`${fieldsLine({ ...producer, ...batch })}\n`)
   }
+}
+
+function dumpEarlierBatches(file: string, { disk, write }: DumpOptions): void {
+  for (const [producerId, batches] of decodeEarlierBatches(disk.readFile(file)).byProducer)
+    for (const batch of batches) write(`${fieldsLine({ producerId, ...batch })}\n`)
 }
 
 function dumpText(file: string, { disk, write }: DumpOptions): void {

@@ -18,6 +18,7 @@ export function* forgetLostBatches(log: LogState, filler: BatchView): DiskWork {
   log.producers.forgetBatches(isLost)
   for (const offset of snapshots.offsets.filter((offset) => offset > filler.baseOffset)) {
     yield
+    if (snapshots.earlierBatches.remove(offset)) log.environment.disk.syncDir(log.dir)
     const bytes = intactSnapshot(log, offset)
     const rows = bytes ? decodeProducerSnapshot(bytes) : []
     if (!rows.some(isLost)) continue

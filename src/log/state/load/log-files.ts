@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { type Disk, DiskError } from '../../../base/disk.ts'
 import { fileIn } from '../../../base/file-in.ts'
-import { offsetOfFile, segmentFile } from '../../file-names.ts'
+import { offsetOfFile, offsetsOfFiles, segmentFile } from '../../file-names.ts'
 
 export const nameOf = (baseOffset: number, suffix: string): string => path.basename(segmentFile('', baseOffset, suffix))
 
@@ -52,9 +52,7 @@ export class LogFiles {
 
   /** Returns the offsets in the names that end in `suffix`, in ascending order. */
   offsets(suffix: string): number[] {
-    return this.endingIn(suffix)
-      .map((name) => offsetOfFile(name)!)
-      .sort((a, b) => a - b)
+    return offsetsOfFiles(this.#names, suffix)
   }
 
   pathOf(name: string): string {

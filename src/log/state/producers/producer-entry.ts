@@ -1,3 +1,4 @@
+import type { ProducerBatch } from '../../../../protocol/checkpoint/earlier-batches.ts'
 import { addToSequence, NO_PRODUCER_EPOCH, NO_SEQUENCE } from '../../../../protocol/records/batch.ts'
 
 /**
@@ -5,16 +6,6 @@ import { addToSequence, NO_PRODUCER_EPOCH, NO_SEQUENCE } from '../../../../proto
  * many batches in flight.
  */
 const WINDOW = 5
-
-/** One appended batch of a producer. */
-export interface ProducerBatch {
-  lastSequence: number
-  lastOffset: number
-  /** Last offset minus first offset. */
-  offsetDelta: number
-  /** Largest timestamp of the batch, in ms. */
-  timestamp: number
-}
 
 function firstSequence(batch: ProducerBatch): number {
   const first = batch.lastSequence - batch.offsetDelta

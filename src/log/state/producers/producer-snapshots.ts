@@ -2,21 +2,22 @@ import type { Steps } from '../../../../protocol/steps.ts'
 import type { Disk } from '../../../base/disk.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { writeInPlace } from '../../../base/replace-file.ts'
-import { DELETED_SUFFIX, offsetOfFile, SNAPSHOT_SUFFIX, segmentFile } from '../../file-names.ts'
+import { DELETED_SUFFIX, offsetsOfFiles, SNAPSHOT_SUFFIX, segmentFile } from '../../file-names.ts'
 import { readOrDamage } from '../../files/bad-blocks.ts'
 import type { LogHome } from '../../files/side-file.ts'
 import { countWhile } from '../../segment/indexes/index-file.ts'
+import { EarlierBatchFiles } from './earlier-batch-files.ts'
+import { syncFile, writeInSteps } from './snapshot-io.ts'
 
 /** The most that Node reads at once. */
 export const MAX_SNAPSHOT_BYTES = 2 ** 31 - 1
 
-const STEP_BYTES = 1024 * 1024
-
 /**
  * Manages the `.snapshot` files of a log. Each file is named after an offset, and holds the producer state as of that
- * offset.
+ * offset. Its list of earlier batches is written before it, and removed with it.
  */
 export class SnapshotFiles {
+  readonly earlierBatches: EarlierBatchFiles
   readonly #disk: Disk
   readonly #home: LogHome
   /** Offsets of all snapshots, ascending. */
@@ -25,15 +26,13 @@ export class SnapshotFiles {
   constructor(home: LogHome) {
     this.#disk = home.disk
     this.#home = home
+    this.earlierBatches = new EarlierBatchFiles(home)
   }
 
   /** Finds the snapshots among `names`, which lists all files in the log's directory. */
   load(names: readonly string[]): void {
-    this.#offsets = names
-      .filter((name) => name.endsWith(SNAPSHOT_SUFFIX))
-      .map(offsetOfFile)
-      .filter((offset) => offset !== undefined)
-      .sort((a, b) => a - b)
+    this.#offsets = offsetsOfFiles(names, SNAPSHOT_SUFFIX)
+    this.earlierBatches.load(names, (offset) => this.#has(offset))
   }
 
   get offsets(): readonly number[] {
@@ -57,7 +56,8 @@ export class SnapshotFiles {
    * Writes a snapshot file without syncing it. If a crash leaves the file incomplete, recovery notices the wrong
    * checksum and falls back to an older snapshot.
    */
-  write(offset: number, bytes: Buffer): void {
+  write(offset: number, bytes: Buffer, earlierBatches?: Buffer): void {
+    this.earlierBatches.write(offset, earlierBatches)
     writeInPlace(this.#disk, this.path(offset), bytes)
     this.#add(offset)
   }
@@ -66,24 +66,17 @@ export class SnapshotFiles {
    * Writes a snapshot file in several steps, so that the caller can yield to the event loop in between. The snapshot is
    * listed in `offsets` only after the last step.
    */
-  *writeInSteps(offset: number, bytes: Buffer): Steps<void> {
-    for (let at = 0; at < bytes.length; at += STEP_BYTES) {
-      yield STEP_BYTES
-      // Compute the path again in each step, since the log's directory may have been renamed in between.
-      const file = this.#disk.open(this.path(offset), { create: true })
-      try {
-        if (at === 0) file.truncate(0)
-        file.write(at, [bytes.subarray(at, at + STEP_BYTES)])
-      } finally {
-        file.close()
-      }
-    }
+  *writeInSteps(offset: number, bytes: Buffer, earlierBatches: Buffer | undefined): Steps<void> {
+    yield* this.earlierBatches.writeInSteps(offset, earlierBatches)
+    yield* writeInSteps(this.#disk, () => this.path(offset), bytes)
     this.#add(offset)
   }
 
   /** Removes the partial file that a cancelled snapshot write has left behind. */
   removeIncomplete(offset: number): void {
-    if (!this.#has(offset)) this.#disk.remove(this.path(offset))
+    if (this.#has(offset)) return
+    this.#disk.remove(this.path(offset))
+    this.earlierBatches.remove(offset)
   }
 
   #add(offset: number): void {
@@ -101,18 +94,18 @@ export class SnapshotFiles {
 
   async sync(offset: number): Promise<void> {
     if (!this.#has(offset)) return
-    const file = this.#disk.open(this.path(offset))
-    try {
-      await file.syncAsync()
-    } finally {
-      file.close()
-    }
+    await Promise.all([syncFile(this.#disk, this.path(offset)), this.earlierBatches.sync(offset)])
   }
 
   remove(offset: number): void {
     if (!this.#has(offset)) return
     this.#disk.remove(this.path(offset))
+    this.#forget(offset)
+  }
+
+  #forget(offset: number): void {
     this.#offsets.splice(this.#below(offset), 1)
+    this.earlierBatches.remove(offset)
   }
 
   removeUnreadable(offset: number, { message: reason }: Error, logger: Logger): void {
@@ -127,7 +120,7 @@ export class SnapshotFiles {
     if (!this.#has(offset)) return
     const path = this.path(offset)
     if (this.#disk.exists(path)) this.#disk.rename(path, path + DELETED_SUFFIX)
-    this.#offsets.splice(this.#below(offset), 1)
+    this.#forget(offset)
   }
 
   removeMarked(offset: number): void {

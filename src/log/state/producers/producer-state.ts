@@ -1,3 +1,4 @@
+import { EarlierBatchesWriter, type ProducerBatch } from '../../../../protocol/checkpoint/earlier-batches.ts'
 import { decodeProducerSnapshot, encodeProducerSnapshot } from '../../../../protocol/checkpoint/producer-snapshot.ts'
 import { DecodeError, ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
 import type { BatchView } from '../../../../protocol/records/batch.ts'
@@ -10,7 +11,7 @@ import { inHashOrder, javaLongHash } from '../../../base/hash.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { AbortedTxn } from '../../segment/indexes/txn-index.ts'
 import type { ProducerMemory } from '../../shared/producer-memory.ts'
-import { type ProducerBatch, ProducerEntry, toSnapshot } from './producer-entry.ts'
+import { ProducerEntry, toSnapshot } from './producer-entry.ts'
 import type { SnapshotFiles } from './producer-snapshots.ts'
 import { ProducerUndo } from './producer-undo.ts'
 import { SlicedSnapshot } from './sliced-snapshot.ts'
@@ -403,8 +404,10 @@ export class ProducerState {
     if (this.isPartial) return
     this.#cancelSliced()
     const ids = inHashOrder([...this.#producers.keys()], javaLongHash, this.#hashCapacity)
-    const entries = ids.map((id) => toSnapshot(this.#producers.get(id)!))
-    this.snapshots.write(this.#endOffset, encodeProducerSnapshot(entries))
+    const bytes = encodeProducerSnapshot(ids.map((id) => toSnapshot(this.#producers.get(id)!)))
+    const earlier = new EarlierBatchesWriter()
+    for (const { producerId, batches } of this.#producers.values()) earlier.add(producerId, batches)
+    this.snapshots.write(this.#endOffset, bytes, earlier.finish(bytes))
   }
 
   /**
@@ -451,7 +454,9 @@ export class ProducerState {
   }
 
   #restore(offset: number, nowMs: number): void {
-    const entries = decodeProducerSnapshot(this.snapshots.read(offset))
+    const bytes = this.snapshots.read(offset)
+    const entries = decodeProducerSnapshot(bytes)
+    const earlier = this.snapshots.earlierBatches.read(offset, bytes, this.#logger)
     this.clear(offset)
     for (const row of [...entries].sort((a, b) => a.currentTxnFirstOffset - b.currentTxnFirstOffset)) {
       const txnFirstOffset = row.currentTxnFirstOffset >= 0 ? row.currentTxnFirstOffset : undefined
@@ -460,7 +465,8 @@ export class ProducerState {
       const entry = this.#entryFor(row.producerId)
       const { lastSequence, lastOffset, offsetDelta, timestamp } = row
       entry.epoch = row.epoch
-      if (lastOffset >= 0) entry.batches = [{ lastSequence, lastOffset, offsetDelta, timestamp }]
+      const last = { lastSequence, lastOffset, offsetDelta, timestamp }
+      if (lastOffset >= 0) entry.batches = earlier?.get(row.producerId)?.concat(last) ?? [last]
       entry.lastTimestamp = timestamp
       entry.coordinatorEpoch = row.coordinatorEpoch
       entry.txnFirstOffset = txnFirstOffset

@@ -1,3 +1,4 @@
+import { EarlierBatchesWriter } from '../../../../protocol/checkpoint/earlier-batches.ts'
 import { ProducerSnapshotWriter, type ProducerEntry as Row } from '../../../../protocol/checkpoint/producer-snapshot.ts'
 import type { Steps } from '../../../../protocol/steps.ts'
 import { type ProducerEntry, toSnapshot } from './producer-entry.ts'
@@ -16,7 +17,7 @@ export class SlicedSnapshot {
    * Maps each producer that changes while the snapshot is being written to its original state. The key is the producer
    * id. The value is undefined for a producer that was added or has expired since the snapshot began.
    */
-  readonly #before = new Map<number, Row | undefined>()
+  readonly #before = new Map<number, ProducerEntry | undefined>()
   readonly #writer: ProducerSnapshotWriter
 
   constructor(offset: number, producers: ReadonlyMap<number, ProducerEntry>) {
@@ -31,8 +32,7 @@ export class SlicedSnapshot {
    */
   beforeChange(producerId: number): void {
     if (this.#before.has(producerId)) return
-    const entry = this.#producers.get(producerId)
-    this.#before.set(producerId, entry && toSnapshot(entry))
+    this.#before.set(producerId, this.#producers.get(producerId)?.copy())
   }
 
   /** Called when a producer expires while the snapshot is being written. Leaves that producer out of the snapshot. */
@@ -42,11 +42,15 @@ export class SlicedSnapshot {
 
   *write(files: SnapshotFiles): Steps<void> {
     const rows: Row[] = []
-    for (const [id, entry] of this.#producers) {
-      const row = this.#before.has(id) ? this.#before.get(id) : toSnapshot(entry)
-      if (row !== undefined && rows.push(row) === ROWS_A_STEP) yield this.#writer.add(rows.splice(0))
+    const earlier = new EarlierBatchesWriter()
+    for (const [id, current] of this.#producers) {
+      const entry = this.#before.has(id) ? this.#before.get(id) : current
+      if (entry === undefined) continue
+      earlier.add(id, entry.batches)
+      if (rows.push(toSnapshot(entry)) === ROWS_A_STEP) yield this.#writer.add(rows.splice(0))
     }
     yield this.#writer.add(rows)
-    yield* files.writeInSteps(this.offset, this.#writer.finish())
+    const bytes = this.#writer.finish()
+    yield* files.writeInSteps(this.offset, bytes, earlier.finish(bytes))
   }
 }

@@ -1,0 +1,135 @@
+import assert from 'node:assert/strict'
+import fc from 'fast-check'
+import t from 'tap'
+import { decodeEarlierBatches } from '../../../../protocol/checkpoint/earlier-batches.ts'
+import { decodeProducerSnapshot } from '../../../../protocol/checkpoint/producer-snapshot.ts'
+import { BatchView } from '../../../../protocol/records/batch.ts'
+import { segmentFile } from '../../../../src/log/file-names.ts'
+import { batch, DIR, failOn, LogWorld, NOW_MS } from '../../world.ts'
+
+const sent = (baseSequence: number, producerId = 7) =>
+  batch({ producerId, producerEpoch: 0, baseSequence, timestamp: NOW_MS + baseSequence })
+const fileAt = (offset: number, suffix = '.batches') => segmentFile(DIR, offset, suffix)
+const batchFiles = (w: LogWorld) => Object.keys(w.files()).filter((name) => name.endsWith('.batches'))
+const recognized = ({ log }: LogWorld) =>
+  [0, 1, 2].map((sequence) => log.producers.findDuplicate(BatchView.at(sent(sequence)))?.lastOffset)
+const ONLY_THE_LAST = [undefined, undefined, 2]
+
+function withThreeBatches(): LogWorld {
+  const w = new LogWorld()
+  for (const sequence of [0, 1, 2]) w.append(sent(sequence))
+  return w
+}
+
+t.test('the retries of three batches get their offsets after a stop, and after a roll and a kill', async (t) => {
+  for (const end of ['stop', 'kill']) {
+    const w = withThreeBatches()
+    if (end === 'kill') w.log.roll()
+    await w.time.settle()
+    await (end === 'stop' ? w.reopenClean() : w.reopenUnclean({ recoveryPoint: 3 }))
+    const answers = [0, 1, 2].map((sequence) => w.append(sent(sequence)))
+    t.match(
+      answers,
+      [0, 1, 2].map((at) => ({ firstOffset: at, duplicate: true, logAppendTimeMs: NOW_MS + at })),
+      end,
+    )
+  }
+})
+
+t.test('the file has its format, and the snapshot that of Apache Kafka', async (t) => {
+  const w = withThreeBatches()
+  await w.log.close()
+  const [bytes, snapshot] = [w.disk.readFile(fileAt(3)), w.disk.readFile(fileAt(3, '.snapshot'))]
+  const int64 = (value: number) => value.toString(16).padStart(16, '0')
+  const row = (at: number) => `${int64(7)}0000000${at}${int64(at)}00000000${int64(NOW_MS + at)}`
+  t.equal(bytes.toString('hex', 0, 2), '0000')
+  t.equal(bytes.toString('hex', 6), snapshot.toString('hex', 2, 6) + row(0) + row(1))
+  t.same([snapshot.length, decodeProducerSnapshot(snapshot).length], [56, 1])
+})
+
+t.test('a log remembers the same batches with and without stops, kills, rolls and cuts', async (t) => {
+  const kind = fc.constantFrom('send', 'send', 'send', 'send', 'roll', 'stop', 'kill', 'cut')
+  const steps = fc.array(fc.record({ kind, number: fc.nat(2) }), { minLength: 20, maxLength: 50 })
+  const property = fc.asyncProperty(steps, async (steps) => {
+    const w = new LogWorld()
+    const stored: number[] = []
+    const offsetsOf = (id: number) => stored.flatMap((producerId, offset) => (producerId === id ? offset : []))
+    for (const { kind, number } of steps) {
+      if (kind === 'send') w.append(sent(offsetsOf(number).length, number))
+      if (kind === 'send') stored.push(number)
+      if (kind === 'roll' && w.log.segments.at(-1)!.sizeBytes > 0) w.log.roll()
+      if (kind === 'stop') await w.reopenClean()
+      if (kind === 'kill') w.reopenUnclean({ recoveryPoint: w.log.recoveryPoint })
+      if (kind === 'cut') stored.length = Math.max(0, stored.length - 1 - number)
+      if (kind === 'cut') w.log.truncateAtOnce({ kind: 'cut', to: stored.length }, {})
+      await w.time.settle()
+      for (const id of [0, 1, 2]) {
+        const known = w.log.producers.producers.get(id)?.batches.map(({ lastOffset }) => lastOffset)
+        assert.deepEqual(known ?? [], offsetsOf(id).slice(-5))
+      }
+      for (const name of batchFiles(w)) assert.ok(name.replace('.batches', '.snapshot') in w.files())
+    }
+  })
+  await t.resolves(fc.assert(property, { numRuns: 30 }))
+})
+
+t.test('a snapshot in steps has the earlier batches from before its first step', async (t) => {
+  const w = withThreeBatches()
+  const others = Array.from({ length: 1001 }, (_, id) => sent(0, 100 + id))
+  w.append(Buffer.concat([...others, sent(0, 8), sent(1, 8)]), { origin: 'coordinator' })
+  const { logEndOffset, producers } = w.log
+  const steps = producers.takeSnapshotInSteps()
+  steps.next()
+  w.append(sent(2, 8))
+  Array.from(steps)
+  const { byProducer } = decodeEarlierBatches(w.disk.readFile(fileAt(logEndOffset)))
+  t.same(
+    [...byProducer].map(([id, batches]) => [id, batches.map(({ lastSequence }) => lastSequence)]),
+    [
+      [7, [0, 1]],
+      [8, [0]],
+    ],
+  )
+})
+
+t.test('without an intact file, a log starts and knows the last batch', async (t) => {
+  const intact = withThreeBatches()
+  await intact.log.close()
+  const bytes = intact.disk.readFile(fileAt(3))
+  const flipped = [...bytes.keys()].map((at) => Buffer.from(bytes).fill(bytes[at]! ^ 1, at, at + 1))
+  for (const content of [undefined, Buffer.alloc(0), bytes.subarray(0, 42), Buffer.alloc(1000), ...flipped]) {
+    const w = withThreeBatches()
+    await w.log.close()
+    if (content === undefined) w.disk.lose(fileAt(3))
+    else w.disk.tamper(fileAt(3), content)
+    w.open({ clean: true, recoveryPoint: 3 })
+    assert.deepEqual([recognized(w), batchFiles(w), w.log.damage.ranges], [ONLY_THE_LAST, [], []])
+  }
+  t.pass('no content has changed the log')
+})
+
+t.test('a file is dropped if another program has replaced or removed its snapshot', async (t) => {
+  const other = new LogWorld()
+  for (const sequence of [0, 1, 2]) other.append(sent(sequence + 1))
+  await other.log.close()
+  const w = withThreeBatches()
+  await w.log.close()
+  for (const offset of [2, 3]) w.disk.replaceFile(fileAt(offset), other.disk.readFile(fileAt(3)), { sync: true })
+  w.open({ clean: true, recoveryPoint: 3 })
+  t.same([recognized(w), batchFiles(w)], [ONLY_THE_LAST, []])
+})
+
+t.test('a disk without room for the file fails no roll', async (t) => {
+  const w = withThreeBatches()
+  failOn(w.disk, 'write', /\.batches$/, 'ENOSPC')
+  w.log.roll()
+  await w.time.settle()
+  t.same([w.log.failure, batchFiles(w), recognized(w)], [undefined, [], [0, 1, 2]])
+})
+
+t.test('producers with one batch need no file', async (t) => {
+  const w = new LogWorld()
+  for (const id of [1, 2]) w.append(sent(0, id))
+  await w.log.close()
+  t.same(batchFiles(w), [])
+})
