@@ -136,20 +136,30 @@ class TargetState {
     this.recovery = request.leaderRecoveryState ?? recovery
   }
 
-  /**
-   * Completes a running reassignment if all replicas that the partition will keep are in sync. Returns whether the
-   * reassignment was completed.
-   */
+  /** Completes a running reassignment if the replicas that it waits for are in sync. Returns whether it did. */
   #maybeCompleteReassignment(): boolean {
     if (this.adding.length === 0 && this.removing.length === 0) return false
     const staying = this.replicas.filter((id) => !this.removing.includes(id))
     const inSync = this.isr.filter((id) => !this.removing.includes(id))
-    if (inSync.length === 0 || !staying.every((id) => inSync.includes(id))) return false
+    if (inSync.length === 0 || !this.#awaitedAmong(staying).every((id) => inSync.includes(id))) return false
     this.replicas = staying
     this.isr = inSync
     this.adding = []
     this.removing = []
     return true
+  }
+
+  /**
+   * Returns the replicas that a reassignment waits for: those that it adds (KAFKA-19975). It waits for all that stay if
+   * the replication factor falls, which could shrink the ISR, and if a removed replica may have records that the leader
+   * lacks, which that replica sets aside only when it returns as a follower (ADR 25).
+   */
+  #awaitedAmong(staying: readonly number[]): readonly number[] {
+    const { partition, elrEnabled, mayHaveMore = [] } = this.#request
+    const ahead = partition.leader === NO_LEADER ? mayHaveMore : partition.lastKnownElr
+    const dropsRecords = elrEnabled && this.removing.some((id) => ahead.includes(id) && !this.isr.includes(id))
+    if (dropsRecords || this.adding.length < this.removing.length) return staying
+    return staying.filter((id) => this.adding.includes(id))
   }
 
   /**
@@ -193,8 +203,8 @@ class TargetState {
       this.elr = this.elr.filter((id) => id !== leader)
     }
     // An election can complete a reassignment: for example, the target replicas are just [3], and broker 3 has been
-    // elected. The other replicas are then removed from the partition, so clear the eligible leader replicas (ELR) too.
-    if (this.#maybeCompleteReassignment()) this.elr = []
+    // elected. The other replicas are then removed from the partition, and from its eligible leader replicas (ELR).
+    if (this.#maybeCompleteReassignment()) this.elr = this.elr.filter((id) => this.replicas.includes(id))
   }
 
   /**

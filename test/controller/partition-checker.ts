@@ -91,9 +91,11 @@ export class PartitionChecker {
     const isLastMember = !this.#elr && isr.length === 1 && leader === NO_LEADER
     if (!isLastMember && !isr.every((id) => isActive(image, id))) fail('the ISR has a broker that is not active')
     if (!this.#elr && isr.length === 0) fail('an empty ISR')
-    // A reassignment must complete as soon as the ISR contains every replica that is not being removed.
+    // A reassignment must complete as soon as the ISR contains the added replicas, or all that stay if it gives up any.
     const staying = replicas.filter((id) => !removing.includes(id))
-    if (adding.length + removing.length > 0 && staying.length > 0 && staying.every((id) => isr.includes(id)))
+    const givesUp = adding.length < removing.length || removing.some((id) => partition.lastKnownElr.includes(id))
+    const awaited = staying.filter((id) => givesUp || adding.includes(id))
+    if (adding.length + removing.length > 0 && awaited.length > 0 && awaited.every((id) => isr.includes(id)))
       fail('a finished reassignment was not completed')
   }
 

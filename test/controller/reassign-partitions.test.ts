@@ -152,3 +152,37 @@ t.test('a reassignment that is sent again still waits for its new replica', asyn
   const { after } = reassign(reassign(image, [3, 1]).after, [3, 1])
   t.match(partitionIn(after), { replicas: [3, 1, 2], adding: [3], removing: [2] })
 })
+
+const withoutBroker2 = clusterOf(1, { id: 2, fenced: true }, 3, 4, 5)
+const degraded = withTopic(withoutBroker2, { replicas: [1, 2], isr: [1] })
+
+t.test('a reassignment waits for each replica that it adds', async (t) => {
+  const half = inSync(reassign(degraded, [3, 4, 2]).after, [1, 3])
+  t.match(partitionIn(half), { replicas: [3, 4, 2, 1], adding: [3, 4], removing: [1] })
+})
+
+t.test('a reassignment that lowers the replication factor waits for all target replicas', async (t) => {
+  const three = withTopic(withoutBroker2, { replicas: [1, 2, 3], isr: [1, 3] })
+  t.match(partitionIn(reassign(three, [2, 3]).after), { replicas: [2, 3, 1], isr: [1, 3], removing: [1] })
+  const moved = inSync(reassign(three, [2, 4]).after, [1, 3, 4])
+  t.match(partitionIn(moved), { replicas: [2, 4, 1, 3], isr: [1, 3, 4], removing: [1, 3] })
+})
+
+t.test('a reassignment back to the former replicas does not wait for the replica that was being added', async (t) => {
+  const { after } = reassign(reassign(image, [1, 2, 3]).after, [1, 2])
+  t.match(partitionIn(after), { replicas: [1, 2], adding: [], removing: [] })
+})
+
+t.test('a reassignment keeps a replica that may have more records, while a target replica is down', async (t) => {
+  const state = { replicas: [3, 2, 4], adding: [3], removing: [4], isr: [3], leader: 3, lastKnownElr: [3, 2, 4] }
+  const waiting = withTopic(withoutBroker2, { ...state, leaderRecoveryState: 1 })
+  t.match(partitionIn(inSync(waiting, [3])), { replicas: [3, 2, 4], removing: [4] })
+})
+
+t.test('a reassignment does not wait for a dead replica that it does not touch', async (t) => {
+  const done = { adding: [], removing: [] }
+  const grown = inSync(reassign(degraded, [1, 2, 3]).after, [1, 3])
+  t.match(partitionIn(grown), { ...done, replicas: [1, 2, 3], isr: [1, 3], leader: 1 })
+  const moved = inSync(reassign(degraded, [3, 2]).after, [1, 3])
+  t.match(partitionIn(moved), { ...done, replicas: [3, 2], isr: [3], leader: 3 })
+})
