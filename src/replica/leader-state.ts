@@ -151,6 +151,9 @@ export class LeaderState {
     if (this.#proposal !== undefined || remote === undefined) return undefined
     if (isr.includes(brokerId) || !this.#isEligible(remote)) return undefined
     if (!hasCommitted(remote, highWatermark, epochStartOffset)) return undefined
+    // Below min.insync.replicas the high watermark stands still, so a follower can be past it and yet lag so far that
+    // the next check would remove it again.
+    if (!remote.isCaughtUp(log.logEndOffset, this.#context.monotonicMs(), this.#context.maxLagMs)) return undefined
     // A follower may not join the ISR while its log start offset is below the leader's. If the follower became the
     // leader, it would serve records that have been deleted.
     if (remote.logStartOffset >= 0 && remote.logStartOffset < log.logStartOffset) return undefined

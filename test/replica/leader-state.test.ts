@@ -71,3 +71,38 @@ t.test("a leader forgets where a follower's copy began only if another broker ma
   partition.apply(registration({ leaderEpoch: 3, partitionEpoch: 3 }))
   t.equal(state.remote(3)!.copyBeganAt, undefined)
 })
+
+/** A leader that is alone in the ISR with a minimum of 2, so that its high watermark stands still. */
+function belowMinimum() {
+  const stub = leaderWith([1], 2)
+  stub.world.nowMs += MAX_LAG_MS + 1
+  return stub
+}
+
+t.test('below the minimum, the follower of an idle partition joins the ISR with its first fetch', async (t) => {
+  const { follower, state } = belowMinimum()
+  follower(2, 10)
+  t.same(state.proposeExpansion(2)?.isr, [1, 2])
+})
+
+t.test('below the minimum, a follower that keeps pace with a steady writer joins the ISR', async (t) => {
+  const { follower, append, world, state } = belowMinimum()
+  // Each fetch asks for what the leader had at the fetch before, and finds that there is more.
+  for (const fetchOffset of [0, 10]) {
+    follower(2, fetchOffset)
+    append(10)
+    world.nowMs += 100
+  }
+  t.same(state.proposeExpansion(2)?.isr, [1, 2])
+})
+
+t.test('a follower that has passed the high watermark stays out of the ISR while it lags', async (t) => {
+  const { follower, world, partition, state } = belowMinimum()
+  for (let fetchOffset = 1; fetchOffset < 10; fetchOffset++) {
+    follower(2, fetchOffset)
+    t.same([partition.highWatermark, state.proposeExpansion(2)], [0, undefined])
+    world.nowMs += 100
+  }
+  follower(2, 10)
+  t.same(state.proposeExpansion(2)?.isr, [1, 2])
+})
