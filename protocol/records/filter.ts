@@ -1,6 +1,6 @@
 import type { Codec } from '../compression/codec.ts'
 import type { Steps } from '../steps.ts'
-import { BatchField, type BatchView } from './batch.ts'
+import { BATCH_OVERHEAD, BatchField, type BatchView } from './batch.ts'
 import { BatchWriter, producerFields } from './batch-writer.ts'
 import type { Int64 } from './integers.ts'
 import type { RecordView } from './record-view.ts'
@@ -17,6 +17,8 @@ export interface FilterOptions {
    * higher offset.
    */
   lastOffset?: number | undefined
+  /** The limit for the size of the new batch. Above it, the filter throws a ProtocolError with MESSAGE_TOO_LARGE. */
+  maxBytes?: number | undefined
 }
 
 /**
@@ -32,7 +34,8 @@ export function* filterRecords(
   options: FilterOptions = {},
 ): Steps<Buffer | undefined> {
   const deleteHorizonMs = options.deleteHorizonMs ?? deleteHorizonOf(batch)
-  const writer = new BatchWriter({ codec: batch.codec as Codec, deleteHorizonMs })
+  const maxBytes = options.maxBytes && options.maxBytes - BATCH_OVERHEAD
+  const writer = new BatchWriter({ codec: batch.codec as Codec, deleteHorizonMs, maxBytes })
   let baseOffset = batch.magic === 2 ? batch.baseOffset : undefined
   yield* walkRecords(batch, (record) => {
     if (!keep(record)) return

@@ -5,6 +5,8 @@
 export interface WorkLimits {
   /** The segments that one cut of a truncation removes. */
   readonly segmentsPerCut?: number | undefined
+  /** The size that no segment exceeds when compaction writes it. */
+  readonly maxSegmentBytes?: number | undefined
   /** The replicas that one step of a metadata change creates, updates or deletes. */
   readonly partitionsPerStep?: number | undefined
   /** Takes the place of 1 MiB in the sizes of the write-back and of pacing, and allows no burst. A multiple of 8. */

@@ -304,6 +304,15 @@ export class Log {
   }
 
   /**
+   * The offset from which compaction goes on after a restart. It does not pass a tombstone that is held back, so that
+   * the next program on this directory, also Apache Kafka, finds the older records of its key.
+   */
+  get compactionCheckpoint(): number | undefined {
+    const { compactedTo, tombstonesHeldFrom } = this.#state
+    return compactedTo && Math.min(compactedTo, tombstonesHeldFrom ?? compactedTo)
+  }
+
+  /**
    * Holds the offset below which compaction may have removed tombstones and transaction markers. The offset is kept
    * only in memory. After a restart it is set to the log end offset, to be safe.
    */

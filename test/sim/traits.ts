@@ -26,7 +26,7 @@ const TRAITS = {
     tailBytes: [USUAL, USUAL, 0, 20_000],
     undoChanges: [USUAL, 0, 3],
     pacingUnitBytes: [USUAL, USUAL, 256, 2048],
-  } satisfies Record<Exclude<keyof WorkLimits, 'threadWork'>, unknown>,
+  } satisfies Record<Exclude<keyof WorkLimits, 'threadWork' | 'maxSegmentBytes'>, unknown>,
   clients: {
     hasKafkajsVersions: MOSTLY,
     hasClassicGroup: MOSTLY,

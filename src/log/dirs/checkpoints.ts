@@ -16,7 +16,7 @@ import { topicIdEntry } from './topic-ids.ts'
 const OFFSETS: Record<Exclude<Checkpoint, 'topicId'>, (log: Log) => number | undefined> = {
   recoveryPoint: (log) => log.checkpointOffset,
   highWatermark: (log) => log.highWatermark,
-  compaction: (log) => log.compactedTo,
+  compaction: (log) => log.compactionCheckpoint,
   logStart: ({ logStartOffset, logEndOffset, segments, isTiered }) => {
     // The files that tell where an emptied log goes on are empty, and some tools do not copy such files.
     const isEmptied = logStartOffset > 0 && logStartOffset === logEndOffset

@@ -31,6 +31,7 @@ export function inheritState(log: LogState, other: LogState): void {
   log.advanceLogStart(other.logStartOffset)
   log.changes.inheritCuts(other.changes)
   log.compactedTo = other.compactedTo
+  log.tombstonesHeldFrom = other.tombstonesHeldFrom
   log.gaps.noteCompaction(other.compactedTo ?? 0)
   log.guard(() => log.damage.losses.inherit(other.damage.losses))
   log.guard(() => log.damage.unchecked.add(other.damage.unchecked.after(other.logStartOffset)))

@@ -1,3 +1,4 @@
+import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { emptyBatchLike } from '../../../../protocol/records/build.ts'
 import { filterRecords } from '../../../../protocol/records/filter.ts'
@@ -6,16 +7,23 @@ import { walkRecords } from '../../../../protocol/records/walk.ts'
 import type { Steps } from '../../../../protocol/steps.ts'
 import type { ProducerEntry } from '../../state/producers/producer-entry.ts'
 import type { KeyOffsets } from './key-offsets.ts'
+import type { Leftovers } from './leftovers.ts'
 import type { TransactionTracker } from './transaction-tracker.ts'
 
 /** The count of a batch's records remembers this many verdicts, so that the copy need not hash their keys again. */
 const MAX_VERDICTS = 64 * 1024
+/**
+ * How large a batch may become when it is written again. Its producer may have compressed it better than the broker
+ * does, above all with zstd, for which a large batch gets gzip.
+ */
+const MAX_GROWTH = { factor: 4, bytes: 1024 }
 
 export interface FilterOptions {
   readonly keys: KeyOffsets
   /** Compaction has built its key-to-offset map up to this offset. All records from here on are kept. */
   readonly keysEnd: number
   readonly transactions: TransactionTracker
+  readonly leftovers: Leftovers
   readonly producers: ReadonlyMap<number, ProducerEntry>
   /**
    * The end offset of the range being compacted. To preserve this offset in the log, a v2 batch that ends here is kept
@@ -40,17 +48,15 @@ export interface FilterOptions {
  * compaction stamps the batch with an expiry time, called the delete horizon. A compaction after that time removes the
  * tombstone. A transaction marker is removed in the same way once the transaction's records are gone.
  * Only v2 batches can store a delete horizon, so older formats are converted (KIP-724).
+ * A batch stays as it is if it would grow by more than MAX_GROWTH, or by more than `spareBytes`.
  */
-export function* filterBatch(batch: BatchView, options: FilterOptions): Steps<Buffer | undefined> {
+export function* filterBatch(batch: BatchView, options: FilterOptions, spareBytes: number): Steps<Buffer | undefined> {
   const canDiscard = options.transactions.canDiscard(batch)
   const mustStay = isLastOfProducer(batch, options.producers) || batch.nextOffset === options.end
   const isDue = options.mayPurge && batch.hasDeleteHorizon && batch.deleteHorizonMs <= options.nowMs
   if (canDiscard && isDue && batch.isControl && batch.recordCount > 0) options.onPurged(batch.nextOffset)
   if (canDiscard && (isDue || !batch.isControl)) return mustStay ? emptyBatchLike(batch) : undefined
-  const stays = (record: RecordView): boolean => {
-    if (batch.isControl || record.offset >= options.keysEnd) return true
-    return isNewest(record, options.keys) && (record.hasValue || !isDue)
-  }
+  const stays = (record: RecordView): boolean => isNeeded(record, batch, options, isDue)
   const verdicts: boolean[] = []
   let kept = 0
   let keepsTombstone = false
@@ -58,6 +64,7 @@ export function* filterBatch(batch: BatchView, options: FilterOptions): Steps<Bu
     const verdict = stays(record)
     if (verdicts.length < MAX_VERDICTS) verdicts.push(verdict)
     if (!verdict) {
+      // This counts even if the batch then stays as it is. At worst, a follower copies the log anew.
       if (!record.hasValue && isDue) options.onPurged(batch.nextOffset)
       return
     }
@@ -70,7 +77,32 @@ export function* filterBatch(batch: BatchView, options: FilterOptions): Steps<Bu
   const deleteHorizonMs = needsHorizon ? horizonOf(options) : undefined
   if (batch.magic === 2 && kept === batch.recordCount && deleteHorizonMs === undefined) return batch.bytes
   let index = 0
-  return yield* filterRecords(batch, (record) => verdicts[index++] ?? stays(record), { deleteHorizonMs })
+  const keep = (record: RecordView): boolean => verdicts[index++] ?? stays(record)
+  return yield* rewrite(batch, keep, { deleteHorizonMs, spareBytes }, options.leftovers)
+}
+
+function isNeeded(record: RecordView, batch: BatchView, options: FilterOptions, isDue: boolean): boolean {
+  const { keys, keysEnd, leftovers } = options
+  if (batch.isControl || record.offset >= keysEnd) return true
+  return isNewest(record, keys) && (record.hasValue || leftovers.holds(record) || !isDue)
+}
+
+/** Returns a batch with the records to keep, of which there must be one, or the old batch if that would be too large. */
+function* rewrite(
+  batch: BatchView,
+  keep: (record: RecordView) => boolean,
+  { deleteHorizonMs, spareBytes }: { deleteHorizonMs: number | undefined; spareBytes: number },
+  leftovers: Leftovers,
+): Steps<Buffer | undefined> {
+  const { sizeInBytes } = batch
+  const maxBytes = Math.min(MAX_GROWTH.factor * sizeInBytes + MAX_GROWTH.bytes, sizeInBytes + spareBytes)
+  try {
+    return yield* filterRecords(batch, keep, { deleteHorizonMs, maxBytes })
+  } catch (error) {
+    if (!(error instanceof ProtocolError && error.code === ErrorCode.MESSAGE_TOO_LARGE)) throw error
+  }
+  if (!batch.isControl) yield* walkRecords(batch, (record) => leftovers.add(record))
+  return batch.bytes
 }
 
 /**

@@ -5,7 +5,7 @@ import type { Steps } from '../../../../protocol/steps.ts'
 import { ageMs } from '../../../base/time.ts'
 import { CLEANED_SUFFIX } from '../../file-names.ts'
 import type { DiskWork } from '../../files/disk-work.ts'
-import { MAX_RELATIVE_OFFSET } from '../../segment/indexes/offset-index.ts'
+import { MAX_RELATIVE_OFFSET, MAX_SEGMENT_BYTES } from '../../segment/indexes/offset-index.ts'
 import type { AbortedTxn } from '../../segment/indexes/txn-index.ts'
 import type { Segment } from '../../segment/segment.ts'
 import { loadMaxTimestamps } from '../../segment/segment-age.ts'
@@ -21,6 +21,7 @@ import type { LogTruncator } from '../truncate/log-truncator.ts'
 import { type FilterOptions, filterBatch } from './batch-filter.ts'
 import { BatchReader, CompactionCancelled, type CompactionPace } from './batch-reader.ts'
 import { KeyOffsets } from './key-offsets.ts'
+import { Leftovers } from './leftovers.ts'
 import { TransactionTracker } from './transaction-tracker.ts'
 
 /** The files of a group are renamed in one step. Later compactions merge the new segments further. */
@@ -142,7 +143,8 @@ export class Compaction {
   async #run(job: Job, plan: CompactionPlan, resources: CompactionResources): Promise<void> {
     const { maxKeyBytes: maxBytes, loadFactor } = resources
     const { from, to } = plan
-    const keys = new KeyOffsets({ records: to - from, maxBytes, loadFactor }, this.#log.environment.random.bytes(16))
+    const records = to - Math.min(from, this.#log.tombstonesHeldFrom ?? from)
+    const keys = new KeyOffsets({ records, maxBytes, loadFactor }, this.#log.environment.random.bytes(16))
     resources.onKeys?.(keys.sizeBytes)
     try {
       await this.#runWith(keys, job, plan, resources)
@@ -168,8 +170,10 @@ export class Compaction {
       throw error
     }
     const keysEnd = await this.#readKeys(reader, keys, from, to).catch(rethrow)
+    await this.#readHeldKeys(reader, keys, from).catch(rethrow)
+    const leftovers = new Leftovers(keys, this.#log.tombstonesHeldFrom)
     this.#log.gaps.wasCompacted = true
-    await this.#copy(reader, { keys, keysEnd, end: to }).catch(rethrow)
+    await this.#copy(reader, { keys, keysEnd, leftovers, end: to }).catch(rethrow)
     this.#log.gaps.noteCompaction(keysEnd)
     // Make the segment swap durable before advancing `compactedTo`. Otherwise a power failure could restore the
     // uncompacted segments, while the log still treats them as compacted. The next compaction could then remove a key's
@@ -177,6 +181,7 @@ export class Compaction {
     await this.#flusher.flushNames()
     reader.ensureUnchanged()
     this.#log.compactedTo = keysEnd
+    this.#log.tombstonesHeldFrom = leftovers.heldFrom
   }
 
   /** Cancels the running compaction, which then throws CompactionCancelled. A running repair ends too. */
@@ -188,13 +193,39 @@ export class Compaction {
    * Reads the records with offsets in [from, to), and stores each key's newest offset in the table `keys`. Returns the
    * offset at which the table became full, or `to` if all keys fit.
    */
-  async #readKeys(reader: BatchReader, keys: KeyOffsets, from: number, to: number): Promise<number> {
+  #readKeys(reader: BatchReader, keys: KeyOffsets, from: number, to: number): Promise<number> {
+    return this.#visitKeys(reader, from, to, ({ offset, keyBytes, keyStart, keyEnd }) =>
+      keys.set(offset, keyBytes!, keyStart, keyEnd),
+    )
+  }
+
+  /** Adds the keys of the tombstones that may have been held back, so that their older records are recognized again. */
+  async #readHeldKeys(reader: BatchReader, keys: KeyOffsets, to: number): Promise<void> {
+    const from = Math.max(this.#log.tombstonesHeldFrom ?? to, this.#log.logStartOffset)
+    if (from >= to) return
+    await this.#visitKeys(
+      reader,
+      from,
+      to,
+      ({ offset, hasValue, keyBytes, keyStart, keyEnd }) =>
+        offset < to && (hasValue || keys.addEarlier(offset, keyBytes!, keyStart, keyEnd)),
+    )
+  }
+
+  /** Visits the records that have a key and are not aborted, until `visit` returns false. Returns the offset reached. */
+  async #visitKeys(
+    reader: BatchReader,
+    from: number,
+    to: number,
+    visit: (record: RecordView) => boolean,
+  ): Promise<number> {
     const { segments } = this.#log
     const transactions = new TransactionTracker(this.#aborted(from, to))
     let end = from
-    const addKey = ({ offset, keyBytes, keyStart, keyEnd }: RecordView): boolean => {
-      if (keyBytes === null || offset < from) return true
-      if (!keys.set(offset, keyBytes, keyStart, keyEnd)) return false
+    const addKey = (record: RecordView): boolean => {
+      const { offset } = record
+      if (record.keyBytes === null || offset < from) return true
+      if (!visit(record)) return false
       end = offset + 1
       return true
     }
@@ -214,7 +245,10 @@ export class Compaction {
    * The second pass of compaction: copies the segments, leaving out obsolete records. The first pass has collected keys
    * only up to `keysEnd`, so segments that begin at or after that offset are left alone.
    */
-  async #copy(reader: BatchReader, range: Pick<FilterOptions, 'keys' | 'keysEnd' | 'end'>): Promise<void> {
+  async #copy(
+    reader: BatchReader,
+    range: Pick<FilterOptions, 'keys' | 'keysEnd' | 'leftovers' | 'end'>,
+  ): Promise<void> {
     const { segments, config, producers, environment } = this.#log
     const old = segments.all.filter(({ baseOffset }) => baseOffset < range.keysEnd)
     const last = old.at(-1)
@@ -271,8 +305,10 @@ export class Compaction {
     target.removeLeftovers()
     target.create()
     const copied: Buffer[] = []
+    let spareBytes = (environment.limits?.maxSegmentBytes ?? MAX_SEGMENT_BYTES) - sizeOf(group)
     function* copy(batch: BatchView): Steps<boolean> {
-      const kept = yield* filterBatch(batch, filter)
+      const kept = yield* filterBatch(batch, filter, Math.max(0, spareBytes))
+      spareBytes += batch.sizeInBytes - (kept?.length ?? 0)
       if (kept !== undefined) copied.push(kept)
       return true
     }

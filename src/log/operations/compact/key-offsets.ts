@@ -18,7 +18,7 @@ export class KeyOffsets {
   readonly #slots: number
   readonly #maxKeys: number
   readonly #hashes: Int32Array
-  /** For each slot, the key's newest offset plus 1. A free slot holds 0. */
+  /** For each slot, the key's newest offset plus 1. A free slot holds 0, and a marked key is negated. */
   readonly #offsets: Float64Array
   readonly #hash: KeyHash
   /**
@@ -95,6 +95,31 @@ export class KeyOffsets {
   }
 
   /**
+   * Adds the key of a record that precedes all those of `set`, after the last call of `set`. Returns false if the table
+   * is full.
+   */
+  addEarlier(offset: number, bytes: Buffer, start: number, end: number): boolean {
+    if (this.#count >= this.#maxKeys) return false
+    const slot = this.#find(bytes, start, end)
+    if (this.#offsets[slot] === 0) {
+      this.#hashes.set(this.#hash.words, 4 * slot)
+      this.#count++
+    }
+    this.#offsets[slot] = Math.max(this.#offsets[slot]!, offset + 1)
+    return true
+  }
+
+  /** Marks a key of the table. No key may be added afterwards. */
+  mark(bytes: Buffer, start: number, end: number): void {
+    const slot = this.#find(bytes, start, end)
+    this.#offsets[slot] = -Math.abs(this.#offsets[slot]!)
+  }
+
+  isMarked(bytes: Buffer, start: number, end: number): boolean {
+    return this.#offsets[this.#find(bytes, start, end)]! < 0
+  }
+
+  /**
    * Returns false if every record in [first, last] is known to be superseded by a newer one with the same key.
    * Compaction can then drop the range without decoding it. All keys up to offset `last` must already be in this table.
    */
@@ -117,7 +142,7 @@ export class KeyOffsets {
 
   /** Returns the newest offset of a key, or -1 for an unknown key. */
   get(bytes: Buffer, start = 0, end = bytes.length): number {
-    return this.#offsets[this.#find(bytes, start, end)]! - 1
+    return Math.abs(this.#offsets[this.#find(bytes, start, end)]!) - 1
   }
 
   /** Returns the slot that holds the key or, for a new key, the free slot where it belongs. */

@@ -6,6 +6,7 @@ import { CLEANED_SUFFIX } from '../../file-names.ts'
 import { type FilesReading, runFilesSync } from '../../files/disk-reader.ts'
 import { type DiskWork, reads, runAtOnce } from '../../files/disk-work.ts'
 import type { OffsetPosition } from '../../segment/indexes/offset-index.ts'
+import { MAX_SEGMENT_BYTES } from '../../segment/indexes/offset-index.ts'
 import type { AbortedTxn } from '../../segment/indexes/txn-index.ts'
 import type { Stretch } from '../../segment/scan-segment.ts'
 import type { Segment } from '../../segment/segment.ts'
@@ -37,8 +38,6 @@ export interface RepairParts {
 /** Each round replays what was appended during the last one. */
 const MAX_CATCH_UP_ROUNDS = 8
 const COPY_BYTES = 1024 * 1024
-/** Index entries store positions in 31 bits. */
-const MAX_SEGMENT_BYTES = 2 ** 31 - 1
 
 /**
  * Writes a closed segment anew from its intact batches and from copies. The new file is verified and synced before it

@@ -8,6 +8,8 @@ export const OFFSET_ENTRY_BYTES = 8
  * in 31 bits.
  */
 export const MAX_RELATIVE_OFFSET = 2 ** 31 - 1
+/** Index entries store positions in 31 bits. Apache Kafka does not start on a larger segment. */
+export const MAX_SEGMENT_BYTES = 2 ** 31 - 1
 
 /**
  * An entry of the offset index. It maps the last offset of a batch to the position in the segment file where that batch

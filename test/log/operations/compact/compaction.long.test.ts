@@ -9,6 +9,7 @@ import { LONG_MAX } from '../../../../src/base/config.ts'
 import { DiskError } from '../../../../src/base/disk.ts'
 import type { CompactionResources } from '../../../../src/log/operations/compact/compaction.ts'
 import { acceptLoss } from '../../../../src/log/operations/repair/accept-loss.ts'
+import { SeededRandom } from '../../../../src/testing/seeded-random.ts'
 import { ODD_ZSTD_FRAME } from '../../../protocol/compression/odd-zstd-frame.ts'
 import { configWith, cutAtOnce, LogWorld, NOW_MS } from '../../world.ts'
 
@@ -450,4 +451,112 @@ t.test('after a restart, compaction does not pass a transaction whose marker is 
   w.log.highWatermark = 4
   await run(w)
   t.equal(content(w), '1:b=1 2:a=2')
+})
+
+/** Only zstd finds the repetitions of this value, which is larger than the window of gzip. */
+const LARGE_VALUE = new SeededRandom(1).bytes(100_000)
+
+/** Appends a zstd batch with `keys` and then `count` others. Above 8 MiB of records, it would be rewritten as gzip. */
+function putRepeated(w: LogWorld, keys: string[], count = 90): number {
+  const all = [...keys, ...Array.from({ length: count }, (_, i) => `filler ${w.log.logEndOffset + i}`)]
+  const records = all.map((key) => ({
+    timestamp: w.time.wallMs(),
+    key: Buffer.from(key.replace('=', '')),
+    value: key.endsWith('=') ? null : LARGE_VALUE,
+  }))
+  const bytes = buildBatch({ codec: Codec.ZSTD, records })
+  w.append(bytes)
+  return bytes.length
+}
+
+function replaceFillers(w: LogWorld, count: number): void {
+  const keys = Array.from({ length: count }, (_, i) => Buffer.from(`filler ${i}`))
+  w.append(buildBatch({ records: keys.map((key) => ({ timestamp: NOW_MS, key, value: key })) }))
+}
+
+/** Like `content`, without the fillers, and with `*` for the large value. */
+const keysIn = (w: LogWorld): string =>
+  stored(w)
+    .flatMap((batch) => [...readRecords(batch)].filter(({ key }) => !String(key).startsWith('filler')))
+    .map(({ offset, key, value }) => `${offset}:${key}=${value?.length === LARGE_VALUE.length ? '*' : (value ?? '')}`)
+    .join(' ')
+
+async function compactAfterADay(w: LogWorld, changes?: Partial<CompactionResources>): Promise<void> {
+  await w.time.run(DAY_MS + 1)
+  put(w, 'filler=1')
+  await compact(w, changes)
+}
+
+t.test('a batch that grows a little when it is compressed again loses its obsolete records', async (t) => {
+  const w = new LogWorld(COMPACT)
+  const value = (i: number) => Buffer.from(JSON.stringify({ id: i * i, text: 'order '.repeat(i % 50) }))
+  const records = Array.from({ length: 2000 }, (_, i) => ({
+    timestamp: NOW_MS,
+    key: Buffer.from(i === 0 ? 'a' : `filler ${i}`),
+    value: value(i),
+  }))
+  const sent = buildBatch({ codec: Codec.ZSTD, level: 19, records })
+  w.append(sent)
+  putRepeated(w, ['b'], 20)
+  put(w, 'a=2 b=2')
+  await compact(w)
+  t.equal(keysIn(w), '2021:a=2 2022:b=2')
+  t.ok(stored(w)[0]!.sizeInBytes > sent.length)
+})
+
+t.test('a batch that would become many times larger stays as it is, until it can shrink', async (t) => {
+  const w = new LogWorld(COMPACT)
+  const size = putRepeated(w, ['a'])
+  put(w, 'a=2')
+  await compact(w)
+  t.same([keysIn(w), stored(w)[0]!.sizeInBytes], ['0:a=* 91:a=2', size])
+  t.equal(w.log.compaction.plan().dirtyRatio, 0, 'the cleaner does not try again at once')
+  replaceFillers(w, 50)
+  put(w, 'a=3')
+  await compact(w)
+  t.same([keysIn(w), stored(w)[0]!.recordCount], ['142:a=3', 40])
+})
+
+t.test('a tombstone stays for as long as an unchanged batch has an older record of its key', async (t) => {
+  const w = new LogWorld({ ...COMPACT, 'delete.retention.ms': DAY_MS })
+  putRepeated(w, ['a', 'b'])
+  put(w, 'b=2 c=1')
+  await compact(w)
+  put(w, 'a= b= c=')
+  await compact(w)
+  const kept = '0:a=* 1:b=* 94:a= 95:b='
+  await compactAfterADay(w, { maxKeyBytes: 48 })
+  t.equal(keysIn(w), `${kept} 96:c=`, 'a tombstone whose key does not fit into the table stays too')
+  await compactAfterADay(w)
+  t.equal(keysIn(w), kept)
+  t.same([w.log.compactedTo, w.log.compactionCheckpoint], [w.log.logEndOffset, 94])
+  await w.reopenClean({ compactedTo: w.log.compactionCheckpoint! })
+  await compactAfterADay(w)
+  t.equal(keysIn(w), kept, 'also after a restart')
+  replaceFillers(w, 90)
+  await compactAfterADay(w)
+  t.same([keysIn(w), w.log.compactionCheckpoint], ['', w.log.logEndOffset])
+})
+
+t.test('a tombstone in the same unchanged batch as an older record of its key outlasts that record', async (t) => {
+  const w = new LogWorld({ ...COMPACT, 'delete.retention.ms': DAY_MS })
+  putRepeated(w, ['a', 'a='])
+  await compact(w)
+  t.equal(keysIn(w), '0:a=* 1:a=')
+  replaceFillers(w, 50)
+  await compact(w)
+  t.equal(keysIn(w), '1:a=')
+})
+
+t.test('batches stay as they are rather than let a segment exceed the largest size', async (t) => {
+  const w = new LogWorld({ ...COMPACT, 'delete.retention.ms': DAY_MS })
+  // The timestamps become relative to the delete horizon, which takes three more bytes for each record.
+  for (let i = 0; i < 10; i++) put(w, `a=${i} ${Array.from({ length: 20 }, (_, key) => `${i}.${key}=`).join(' ')}`)
+  const maxSegmentBytes = w.log.sizeBytes + 200
+  Object.assign(w.environment, { limits: { maxSegmentBytes } })
+  await compact(w)
+  t.ok(w.log.sizeBytes <= maxSegmentBytes, `${w.log.sizeBytes} bytes`)
+  t.same([stored(w)[0]!.hasDeleteHorizon, stored(w)[9]!.hasDeleteHorizon], [true, false])
+  for (let day = 0; day < 3; day++) await compactAfterADay(w)
+  t.match(keysIn(w), /^(\d+:a=\d )*189:a=9$/, 'later compactions have the room to remove the tombstones')
 })
