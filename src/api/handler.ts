@@ -80,12 +80,16 @@ interface TypedHandler<Request, Response> {
   readonly requiredClusterAccess: ClusterAccess
   /**
    * True if the broker may start a connection's next request while a request of this API is still unanswered. The
-   * responses are still sent in the order of the requests.
+   * responses are still sent in the order of the requests. Code that holds such a request back must keep the later
+   * requests of its producer and connection from overtaking it in any of its partitions. `src/README.md` lists the
+   * holds of Produce.
    */
   readonly pipelined?: boolean
   /**
-   * True if the request's buffer may be recycled as soon as the handler has answered. To keep any part of the buffer
-   * for longer, the handler must call `hold` (base/slabs.ts).
+   * True if the request's buffer is recycled. That happens after the answer, or earlier when the handler calls
+   * `context.incoming.release`, as Produce does once all its records are written. Code around the handler must copy or
+   * `hold` (base/slabs.ts) what it needs after calling the handler. If it calls the handler with only a part of the
+   * request, it must leave `incoming` out of the context.
    */
   readonly reusesRequestBuffer?: boolean
   /**

@@ -73,6 +73,37 @@ for (const control of ['reset', 'clear'] as const)
     t.equal((await broker.messages('a')).length, 1)
   })
 
+t.test('the batches of a guarded producer behind its delayed first one need no retry after clear()', async (t) => {
+  const test = await TestBroker.start(t, { topics: { a: 1, b: 1 } })
+  const [{ broker }, wire] = [test, await test.connect('apache-kafka-java')]
+  broker.faults.delay('Produce', 3_600_000, { times: 1 })
+  const answers = [0, 1, 2, 3].map((baseSequence) =>
+    test.produce('a', 0, batchOf(['early'], { producerId: 1, producerEpoch: 0, baseSequence }), { wire }),
+  )
+  void produce(wire, 'free', ['b'])
+  await broker.waitForMessages('b', 1)
+  await broker.clear()
+  t.match(await Promise.all(answers), Array(4).fill({ errorCode: 0 }))
+  t.same(await broker.messages('a'), [])
+})
+
+t.test('clear() ends neither the delay of a lone write, nor that of a write in a transaction', async (t) => {
+  const order = new ProduceOrder()
+  const handled: string[] = []
+  const write = (name: string, index: number, transactionalId: string | null, isDelayed: boolean) => {
+    const request = { transactionalId, topicData: [{ name: 'a', partitionData: [{ index }] }] }
+    const applyFaults = async (run: () => unknown, ended: Promise<void>) => (isDelayed ? ended.then(run) : run())
+    void order.keep(order, request as never, () => handled.push(name), applyFaults as never)
+  }
+  write('lone', 0, null, true)
+  write('in a transaction', 1, 'tx', true)
+  write('behind the transaction', 1, 'tx', false)
+  write('delayed', 2, null, true)
+  write('behind', 2, null, false)
+  await order.letThrough({ soon: setImmediate } as never)
+  t.same(handled, ['delayed', 'behind', 'behind the transaction'])
+})
+
 t.test('no write overtakes the second part of a delayed request that a fault splits', async (t) => {
   const broker = await TestBroker.start(t, { topics: { a: 1, b: 1 } })
   const wire = await broker.connect()

@@ -37,6 +37,14 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     ],
   },
   {
+    name: 'part-of-a-request-releases-its-buffer',
+    breaks: "a request's buffer stays valid until all its parts have been handled",
+    tests: ['test/api/produce-holds.long.test.ts'],
+    patches: [
+      { file: 'src/api/faults/with-faults.ts', find: 'isPart && handler.reusesRequestBuffer', replace: 'false' },
+    ],
+  },
+  {
     name: 'outdated-epochs-outvote-last-batch',
     breaks: 'an outdated side file calls no record damaged',
     tests: ['test/log/dirs/damaged-checkpoints.test.ts'],

@@ -1,9 +1,9 @@
 import type { ProduceRequest, ProduceResponse } from '../../../protocol/api/00-produce.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
+import { crc32c } from '../../../protocol/checksum.ts'
 import { errorName, isRetriable } from '../../../protocol/errors.ts'
 import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { BoundedMap, shortened } from '../../base/bounded.ts'
-import { javaHash } from '../../base/hash.ts'
 import type { ClientConnection, RequestHeader } from '../../base/request.ts'
 import type { Clock } from '../../base/time.ts'
 import type { Exchange, Facts, Link } from '../witness/facts.ts'
@@ -52,6 +52,12 @@ interface Refusal {
   readonly pauseMs: number
 }
 
+/** What a Produce request has for one topic. The records themselves may be released before the answer. */
+interface Sent {
+  readonly topic: string
+  readonly batches: readonly { readonly index: number; readonly hash: number }[]
+}
+
 interface NamedTopic {
   readonly name?: string | undefined
   readonly topicId?: string | undefined
@@ -64,7 +70,7 @@ export class ComingWrites implements Facts {
   readonly #topicNameOf: (topicId: string) => string | undefined
   readonly #refused = new BoundedMap<string, Refusal>(MAX_REFUSED)
   readonly #clock: Clock
-  readonly #unanswered = new WeakMap<ClientConnection, Map<RequestHeader, readonly string[]>>()
+  readonly #unanswered = new WeakMap<ClientConnection, Map<RequestHeader, readonly Sent[]>>()
   /** The newest connection of each client id that has done nothing since but prepare. */
   readonly #starting = new BoundedMap<string, { readonly number: number; readonly atMs: number }>(MAX_STARTING)
   #testSinceMs = -Infinity
@@ -87,26 +93,28 @@ export class ComingWrites implements Facts {
     const { apiKey } = header
     if (apiKey === API_KEY.PRODUCE) {
       const unanswered = this.#unanswered.get(link.connection) ?? new Map()
-      this.#unanswered.set(
-        link.connection,
-        unanswered.set(header, (request as ProduceRequest).topicData.map(this.#nameOf)),
-      )
+      const sent = (request as ProduceRequest).topicData.map((data) => ({
+        topic: this.#nameOf(data),
+        batches: data.partitionData.map(({ index, records }) => ({ index, hash: hashOf(records) })),
+      }))
+      this.#unanswered.set(link.connection, unanswered.set(header, sent))
       this.#starting.delete(link.clientId)
     } else if (apiKey === API_KEY.INIT_PRODUCER_ID) this.connected(link)
     else if (!OF_START.includes(apiKey)) this.disconnected(link)
   }
 
   answered(link: Link, exchange: Exchange): void {
-    const { incoming, request, error, failure } = exchange
+    const { incoming, error, failure } = exchange
     const { apiKey } = incoming.header
     if (failure?.isInjected && isRetriable(error) && BEFORE_WRITE.includes(apiKey)) this.connected(link)
     if (apiKey !== API_KEY.PRODUCE) return
     const { clientId, connection } = link
-    this.#unanswered.get(connection)?.delete(incoming.header)
+    const unanswered = this.#unanswered.get(connection)
+    const sent = unanswered?.get(incoming.header) ?? []
+    unanswered?.delete(incoming.header)
     const hasFailed = Boolean(error || failure)
     const errorOf = hasFailed ? retriableErrors(exchange, this.#nameOf) : undefined
-    for (const data of (request as ProduceRequest | undefined)?.topicData ?? []) {
-      const topic = this.#nameOf(data)
+    for (const { topic, batches } of sent) {
       const { count = 0, acceptedMs = -Infinity } = this.attempts.get(topic) ?? {}
       this.attempts.set(topic, {
         count: count + 1,
@@ -114,8 +122,7 @@ export class ComingWrites implements Facts {
         acceptedMs: hasFailed ? acceptedMs : this.#clock.monotonicMs(),
       })
       if (!hasFailed && this.#refused.size === 0) continue
-      for (const { index, records } of data.partitionData)
-        this.#noteBatch(clientId, topic, records, errorOf?.(topic, index))
+      for (const { index, hash } of batches) this.#noteBatch(clientId, topic, hash, errorOf?.(topic, index))
     }
   }
 
@@ -161,13 +168,12 @@ export class ComingWrites implements Facts {
   }
 
   unansweredTopics(connection: ClientConnection): string[] {
-    return [...(this.#unanswered.get(connection)?.values() ?? [])].flat()
+    return [...(this.#unanswered.get(connection)?.values() ?? [])].flat().map(({ topic }) => topic)
   }
 
   /** Another batch of the client may overtake a retry. A retry may have another header, partition and connection. */
-  #noteBatch(clientId: string, topic: string, records: Buffer | null, error: string | undefined): void {
-    const content = records?.toString('latin1', BATCH_OVERHEAD, BATCH_OVERHEAD + TELLING_BYTES) ?? ''
-    const key = `${javaHash(content)} ${topic} ${clientId}`
+  #noteBatch(clientId: string, topic: string, hash: number, error: string | undefined): void {
+    const key = `${hash} ${topic} ${clientId}`
     const atMs = this.#clock.monotonicMs()
     for (const [old, refusal] of this.#refused) {
       if (atMs - refusal.atMs < BACKOFF.maxMs) break
@@ -181,6 +187,11 @@ export class ComingWrites implements Facts {
   readonly #nameOf = ({ name, topicId = '' }: NamedTopic): string =>
     shortened(name || (this.#topicNameOf(topicId) ?? topicId))
 }
+
+const hashOf = (records: Buffer | null): number =>
+  records === null || records.length <= BATCH_OVERHEAD
+    ? 0
+    : crc32c(records, BATCH_OVERHEAD, Math.min(records.length, BATCH_OVERHEAD + TELLING_BYTES))
 
 /** Returns the error, if any, after which a client sends the batch of a partition again. */
 function retriableErrors(

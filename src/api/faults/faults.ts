@@ -1,8 +1,6 @@
 import { API_TABLE } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { nearestName } from '../../base/nearest-name.ts'
-import type { Timers } from '../../base/time.ts'
-import { pause } from '../../base/time.ts'
 import { noSuch } from '../../base/words.ts'
 import { CloseConnection, type Handler, type RequestContext } from '../handler.ts'
 import { ActiveFault, type Wait } from './active-fault.ts'
@@ -24,7 +22,7 @@ export type Effect =
 export type Run = (handler: Handler, request: unknown, context: RequestContext) => unknown
 
 export interface FaultPorts {
-  readonly timers: Timers
+  delay(delayMs: number): Promise<void>
   readonly nameOf: NameOf
   readonly call: Call
 }
@@ -150,7 +148,7 @@ async function pass(faults: readonly ActiveFault[], run: Run, request: unknown, 
   const parts = fault.partsOf(handler, complete, ports.nameOf)
   if (parts === undefined || !fault.strike()) return pass(others, run, complete, at)
   if (effect.kind === 'delay') {
-    await pause(ports.timers, effect.delayMs)
+    await ports.delay(effect.delayMs)
     return pass(others, run, complete, at)
   }
   if (effect.kind === 'disconnect') {

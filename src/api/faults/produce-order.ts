@@ -5,7 +5,10 @@ import type { Run } from './faults.ts'
 interface Held {
   readonly partitions: ReadonlySet<string>
   readonly released: Promise<void>
+  /** True if a later request waits for this one. */
+  isAwaited: boolean
   end(): void
+  endDelay(): void
 }
 
 /**
@@ -19,12 +22,15 @@ export class ProduceOrder {
     return this.#held.size === 0
   }
 
-  /** Calls `applyFaults` at once, with a form of `run` that waits for the request's turn. */
+  /**
+   * Calls `applyFaults` at once, with a form of `run` that waits for the request's turn. A delay of the request must
+   * end when `endedEarly` resolves.
+   */
   keep(
     connection: object,
     request: ProduceRequest,
     run: Run,
-    applyFaults: (run: Run) => Promise<unknown>,
+    applyFaults: (run: Run, endedEarly: Promise<void>) => Promise<unknown>,
   ): Promise<unknown> {
     const partitions = request.topicData.flatMap(({ name, topicId, partitionData }) =>
       partitionData.map(({ index }) => `${index} ${name || topicId}`),
@@ -37,7 +43,12 @@ export class ProduceOrder {
       if (all.delete(held) && all.size === 0) this.#held.delete(connection)
       release()
     }
-    const held = { partitions: new Set(partitions), released, end }
+    let endDelay!: () => void
+    const endedEarly = new Promise<void>((resolve) => (endDelay = resolve))
+    // The write would open a transaction, beside which the records of the test cannot be removed.
+    if (request.transactionalId) endDelay = () => {}
+    const held = { partitions: new Set(partitions), released, isAwaited: false, end, endDelay }
+    for (const other of earlier) other.isAwaited = true
     this.#held.set(connection, all.add(held))
     const runInTurn: Run = async (handler, part, context) => {
       if (earlier.length > 0) await Promise.all(earlier.map((other) => other.released))
@@ -45,13 +56,22 @@ export class ProduceOrder {
       if (part === request) end()
       return run(handler, part, context)
     }
-    return applyFaults(runInTurn).finally(end)
+    return applyFaults(runInTurn, endedEarly).finally(end)
   }
 
-  /** Lets the waiting requests reach their handlers, so that they do not write in the next test. */
+  /**
+   * Lets the waiting requests reach their handlers, so that they do not write in the next test. The delayed request
+   * before them goes first: the guard of first batches would otherwise refuse them, and their retries come later.
+   */
   async letThrough(timers: Timers): Promise<void> {
     if (this.isEmpty) return
-    for (const all of this.#held.values()) for (const { end } of all) end()
+    for (const { isAwaited, endDelay } of this.#all()) if (isAwaited) endDelay()
     await endOfTurn(timers)
+    for (const { end } of this.#all()) end()
+    await endOfTurn(timers)
+  }
+
+  #all(): Held[] {
+    return [...this.#held.values()].flatMap((all) => [...all])
   }
 }

@@ -1,6 +1,8 @@
 import { ProduceRequest } from '../../../protocol/api/00-produce.ts'
+import { pause } from '../../base/time.ts'
 import { encodeRequest } from '../dispatch/forwarding.ts'
 import type { Respond } from '../dispatch/respond.ts'
+import type { RequestContext } from '../handler.ts'
 import type { Services } from '../services.ts'
 import type { Call } from './consequences.ts'
 import type { FaultPorts, InjectedFaults, Run } from './faults.ts'
@@ -9,7 +11,7 @@ import type { FaultPorts, InjectedFaults, Run } from './faults.ts'
 export function withFaults(unpaused: Respond, faults: InjectedFaults, services: Services, call: Call): Respond {
   const respond = faults.pause.wrap(unpaused)
   const ports: FaultPorts = {
-    timers: services.timers,
+    delay: (delayMs) => pause(services.timers, delayMs),
     nameOf: ({ name, topic, topicId }) =>
       String(name || topic || services.image().topics.byId.get(String(topicId))?.name),
     call,
@@ -21,13 +23,26 @@ export function withFaults(unpaused: Respond, faults: InjectedFaults, services: 
     const run: Run = (handler, request, context) => {
       // Requests are forwarded to the controller as raw bytes, so a request must be encoded again if a fault has
       // removed topics from it.
-      const isIntact = request === decoded.request || !handler.forwarded
-      const frame = isIntact ? incoming.frame : encodeRequest(handler, incoming.header, request)
-      return respond({ handler, request, incoming: { ...incoming, frame }, context })
+      const isPart = request !== decoded.request
+      const frame = isPart && handler.forwarded ? encodeRequest(handler, incoming.header, request) : incoming.frame
+      const sharesBuffer = isPart && handler.reusesRequestBuffer
+      return respond({
+        handler,
+        request,
+        incoming: { ...incoming, frame },
+        context: sharesBuffer ? withoutRelease(context) : context,
+      })
     }
     const { handler, request, context } = decoded
-    const apply = (next: Run) => faults.apply(next, handler, request, context, ports)
-    if (handler.key !== ProduceRequest.key) return apply(run)
-    return order.keep(context.connection, request as ProduceRequest, run, apply)
+    if (handler.key !== ProduceRequest.key) return faults.apply(run, handler, request, context, ports)
+    return order.keep(context.connection, request as ProduceRequest, run, (runInTurn, endedEarly) =>
+      faults.apply(runInTurn, handler, request, context, {
+        ...ports,
+        delay: (delayMs) => Promise.race([ports.delay(delayMs), endedEarly]),
+      }),
+    )
   }
 }
+
+/** The parts of a request lie in one buffer, so none of them may release it. The connection does, after the answer. */
+const withoutRelease = ({ incoming: _, ...context }: RequestContext): RequestContext => context

@@ -1,6 +1,8 @@
+import { Kafka, logLevel } from 'kafkajs'
 import t from 'tap'
 import { API_KEY } from '../../../../protocol/api/index.ts'
 import { ComingWrites } from '../../../../src/api/activity/coming-writes.ts'
+import { startCluster } from '../../../../src/index.ts'
 import { ManualTime } from '../../../../src/testing/manual-time.ts'
 import { Wire } from '../../../api/harness.ts'
 import { runCommand } from '../../../entry/cli/command.ts'
@@ -88,6 +90,19 @@ t.test('a wait expects a retry only after a retriable error, and not for ever', 
   await t.resolves(broker.waitForIdle())
 })
 
+t.test('a wait expects no retry that has succeeded after a wait for followers', async (t) => {
+  const cluster = await startCluster({ brokers: 3, topics: { orders: 1 } })
+  t.teardown(() => cluster.stop())
+  const producer = new Kafka({ brokers: cluster.bootstrapServers.split(','), logLevel: logLevel.NOTHING }).producer()
+  await producer.connect()
+  t.teardown(() => producer.disconnect())
+  for (const error of ['NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND'] as const) {
+    cluster.faults.error('Produce', error, { times: 1 })
+    await producer.send({ topic: 'orders', acks: -1, messages: [{ value: error }] })
+    await t.rejects(cluster.waitForIdle({ ...SOON, quietMs: 60_000 }), /there were no 60000 ms without writes/)
+  }
+})
+
 t.test('a write begins the quiet time again at once', async (t) => {
   const { broker } = await start(t, ['orders'])
   const failure = broker.waitForIdle({ quietMs: 60_000, timeoutMs: 2000 }).catch(String)
@@ -169,7 +184,9 @@ t.test('a wait after a send that has given up does not allow for its next backof
   const refuseAfter = (pauseMs: number) => {
     time.advance(pauseMs)
     const exchange = { incoming: { header: { apiKey: API_KEY.PRODUCE } }, request, response: null, error: 19 }
-    coming.answered({ clientId: 'shop', connection: {} } as never, exchange as never)
+    const link = { clientId: 'shop', connection: {} } as never
+    coming.requested(link, exchange.incoming.header as never, request)
+    coming.answered(link, exchange as never)
   }
   for (const isWatched of [false, true]) {
     if (isWatched) coming.beginWatch()
