@@ -20,8 +20,8 @@ const TOPICS_AT_ONCE = 50
 /** kafkajs gives up sooner by default than an event lasts, or than a crowded machine needs for a handshake. */
 const PATIENCE = { connectionTimeout: 10_000, retry: { retries: 12, maxRetryTime: 3000 } }
 
-async function textAt(url) {
-  const response = await fetch(url)
+async function textAt(url, init) {
+  const response = await fetch(url, init)
   const text = await response.text()
   if (!response.ok) throw new Error(text)
   return text
@@ -73,6 +73,11 @@ export class Application {
   }
 
   scrape = () => textAt(`${this.cluster.metrics}/metrics`)
+
+  async control(path, body) {
+    const init = body && { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
+    return JSON.parse((await textAt(`${this.cluster.controls}/${path}`, init)) || 'null')
+  }
 
   async prepare({ topics: partitionsByTopic = {}, topicConfig = {} }) {
     const { brokers, hasLogins } = this.cluster

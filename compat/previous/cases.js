@@ -23,6 +23,7 @@ export const KNOWN = [
   'recompressed batches, one node, no limit, plain, direct, one start, a stop during writes',
   'recompressed batches, three processes, 1 GiB, plain, direct, one start, a stop during writes',
   'a slow reader, --brokers 3, 256 MiB, TLS with SCRAM and ACLs, direct, one start, kill -9 during writes',
+  'writes behind a delay, one node, no limit, plain, direct, one start, no event',
   'expiring producers, three processes, no limit, plain, direct, one start, a restart',
 ]
 

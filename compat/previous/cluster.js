@@ -13,7 +13,7 @@ import { Link } from '../lib/link.js'
 export const PASSWORD = 'secret'
 const HOST = '127.0.0.1'
 /** Each has a port for each broker. */
-const USES = ['clients', 'proxy', 'inner', 'controller', 'registry', 'console', 'metrics']
+const USES = ['clients', 'proxy', 'inner', 'controller', 'registry', 'console', 'metrics', 'controls']
 
 /** The brokers of one build in the surroundings of one case, started from the command line. */
 export class Cluster {
@@ -49,6 +49,7 @@ export class Cluster {
     this.addresses = await each(this.brokers, (at) => this.#address(path.hasProxies ? 'proxy' : 'clients', at))
     this.registry = `http://${this.#address('registry', layout.processes - 1)}`
     this.console = `http://${this.#address('console', 0)}`
+    this.controls = `http://${this.#address('controls', 0)}`
     this.metrics = `http://${this.#address('metrics', 0)}`
     await Promise.all([
       each(layout.processes, (at) => pass(at > 0 ? start.lateMs : 0).then(() => this.#launch(at))),
@@ -88,6 +89,7 @@ export class Cluster {
         ? ['--tls', '--sasl', `scram-sha-256=admin:${PASSWORD}`, '--client-dir', this.clientDir]
         : [],
       work.hasRegistry ? ['--schema-registry', this.#port('registry', at)] : [],
+      work.hasControls ? ['--controls', this.#port('controls', at)] : [],
       memory.hasConsole ? ['--console', this.#port('console', at)] : [],
       memory.hasMetrics ? ['--metrics', this.#port('metrics', at)] : [],
       ...Object.entries(config).map(([key, value]) => ['--set', `${key}=${value}`]),

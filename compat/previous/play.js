@@ -7,14 +7,14 @@ const CASE_MS = 240_000
 const END_MS = 10_000
 /** Outlasts the pause that the narrator waits for. */
 const QUIET_MS = 1000
-const UNTIL_QUIET = 'writing until quiet'
 
-/** Runs one case on one build. Resolves with the harms, and the brokers' CPU time in each phase that has ended. */
+/** Runs one case on one build. Resolves with the harms, and the brokers' CPU time: in each phase, and in all if it has ended. */
 export async function play(drawn, binary) {
   const { work, event } = drawn
   const cluster = new Cluster(binary, drawn)
   const app = new Application(cluster, drawn.memory.size)
   const cpuSeconds = {}
+  let allCpuSeconds
 
   async function phase(name, task) {
     const before = cluster.cpuSeconds
@@ -28,15 +28,12 @@ export async function play(drawn, binary) {
       await app.attempt('the first half', () => work.half(app, 0))
       await event.around(app, () => app.attempt('the second half', () => work.half(app, 1)))
     })
-    if (work.causesLaterWork) {
-      await phase(UNTIL_QUIET, () => settle({ all: cluster.programs.map(({ child }) => child) }, QUIET_MS))
-      // That work may also come before the last write, so only the sum can be compared.
-      cpuSeconds[UNTIL_QUIET] += cpuSeconds.writing
-    }
     await phase('reading', async () => {
       await app.attempt('the end', () => work.end?.(app))
       await app.readAll()
     })
+    await phase('until quiet', () => settle({ all: cluster.programs.map(({ child }) => child) }, QUIET_MS))
+    allCpuSeconds = cluster.cpuSeconds
     if (drawn.memory.hasConsole) await app.openPages()
     if (drawn.memory.hasMetrics) await app.attempt('a scrape', () => app.scrape())
     if (cluster.hasLogins) await app.tryStranger('mallory')
@@ -46,7 +43,7 @@ export async function play(drawn, binary) {
   for (const { exit } of cluster.programs)
     if (exit) app.harms.errors.push(`a broker ended: ${exit.code ?? exit.signal}`)
   const log = cluster.programs.flatMap(({ stderr }) => stderr.trim().split('\n').slice(-8)).concat(app.implicitAcks)
-  const outcome = structuredClone({ harms: app.harms, outageMs: app.outageMs, cpuSeconds, log })
+  const outcome = structuredClone({ harms: app.harms, outageMs: app.outageMs, cpuSeconds, allCpuSeconds, log })
   await within(END_MS, 'the clients have not ended', app.end()).catch(() => {})
   await cluster.remove()
   return outcome

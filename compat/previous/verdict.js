@@ -9,7 +9,7 @@ const LEAST_OUTAGE_MS = 3000
 const RUNS = 3
 const LOST = 'lost records'
 const OUTAGE = 'time without service'
-const WITHOUT_HARM = { harms: { errors: [] }, cpuSeconds: {} }
+const WITHOUT_HARM = { harms: { errors: [] } }
 
 /**
  * Deliberate differences, each as `{ release, cases: RegExp, kind, note }`. `note` quotes the line under "When you
@@ -35,14 +35,12 @@ function lossesOf(ours, theirs, release) {
   const harms = Object.entries(ours.harms)
     .filter(([kind, { length }]) => length > countOf(kind))
     .map(([kind, list]) => ({ release, kind, text: `${list.length} against ${countOf(kind)}: ${list[0]}` }))
-  // A release that has failed may have done less work.
-  const times = Object.entries(theirs.harms.errors.length > 0 ? {} : theirs.cpuSeconds)
-    .filter(([phase, seconds]) => ours.cpuSeconds[phase] >= seconds + Math.max(seconds, LEAST_CPU_SECONDS))
-    .map(([phase, seconds]) => ({
-      release,
-      kind: `CPU time of ${phase}`,
-      text: `${ours.cpuSeconds[phase].toFixed(1)} s against ${seconds.toFixed(1)} s`,
-    }))
+  // Deferred work moves between the phases, so only the sum counts. A release that has failed may have done less work.
+  const [seconds, before] = [ours.allCpuSeconds, theirs.allCpuSeconds]
+  const isCostlier = theirs.harms.errors.length === 0 && seconds >= before + Math.max(before, LEAST_CPU_SECONDS)
+  const times = isCostlier
+    ? [{ release, kind: 'CPU time', text: `${seconds.toFixed(1)} s against ${before.toFixed(1)} s` }]
+    : []
   const isSlower = theirs.outageMs > 0 && ours.outageMs >= theirs.outageMs + Math.max(theirs.outageMs, LEAST_OUTAGE_MS)
   const outages = isSlower ? [{ release, kind: OUTAGE, text: `${ours.outageMs} ms against ${theirs.outageMs} ms` }] : []
   return [...harms, ...times, ...outages]
@@ -55,7 +53,7 @@ function lossesOfRun(ours, theirs, releases) {
   const text = errorKinds(ours).find((kind) => !known.has(kind))
   if (text) losses.push(...releases.map((release) => ({ release, kind: 'a new kind of error', text })))
   // A case that no build finishes would otherwise pass without a comparison.
-  if ([ours, ...theirs].every(({ cpuSeconds }) => !('reading' in cpuSeconds)))
+  if ([ours, ...theirs].every(({ allCpuSeconds }) => allCpuSeconds === undefined))
     losses.push({ release: releases[0], kind: 'no comparison', text: 'no build has finished' })
   return losses
 }

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { judge } from './verdict.js'
 
-const outcome = ({ errors = [], lost = [], outageMs = 0, reading = 1 } = {}) => ({
+const outcome = ({ errors = [], lost = [], outageMs = 0, cpuSeconds = { reading: 1 } } = {}) => ({
   harms: { errors, 'lost records': lost },
-  cpuSeconds: { reading },
+  cpuSeconds,
+  allCpuSeconds: Object.values(cpuSeconds).reduce((sum, seconds) => sum + seconds),
   outageMs,
 })
 
@@ -43,15 +44,11 @@ test('a much longer time without service counts', async () => {
   assert.deepEqual(await kindsOf(thrice({ outageMs: 2500 }), thrice({ outageMs: 1000 })), [])
 })
 
-test('much more CPU time for reading counts, alone and beside another loss', async () => {
-  const cheap = () => thrice({ reading: 0.2 })
-  assert.deepEqual(await kindsOf(thrice({ reading: 0.8 }), cheap()), ['CPU time of reading'])
-  assert.deepEqual(await kindsOf(thrice({ reading: 0.2 }), cheap()), [])
-  assert.deepEqual(await kindsOf(thrice({ reading: 1.5, errors: ['x'] }), cheap()), [
-    'errors',
-    'CPU time of reading',
-    'a new kind of error',
-  ])
+test('much more CPU time counts, alone and beside another loss, but not if it has only moved between phases', async () => {
+  const spent = (writing, reading, errors) => thrice({ cpuSeconds: { writing, reading }, errors })
+  assert.deepEqual(await kindsOf(spent(2, 2.5), spent(2, 0.2)), ['CPU time'])
+  assert.deepEqual(await kindsOf(spent(0.2, 2), spent(2, 0.2)), [])
+  assert.deepEqual(await kindsOf(spent(5, 0.2, ['x']), spent(2, 0.2)), ['errors', 'CPU time', 'a new kind of error'])
 })
 
 test('without a release, each lasting harm counts', async () => {

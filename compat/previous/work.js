@@ -9,6 +9,7 @@ const LARGE = { 'message.max.bytes': 2 * LARGE_BYTES }
 const GROUPS_A_HALF = 500
 const SUBJECTS = 20
 const HANDLER_MS = 300
+const DELAY_MS = 3000
 
 /** Runs `task` for each number below `count`, `width` at a time. After an error, it waits for the other lanes. */
 async function inLanes(count, width, task) {
@@ -48,10 +49,26 @@ export const WORK = {
     half: (app) => app.write('orders', 6000, 100, { 'batch.num.messages': 2 }),
   },
 
+  /** A test ends while its idempotent producer's first batch is delayed. No record may reach the next test. */
+  'writes behind a delay': {
+    isOnlyKnown: true,
+    hasControls: true,
+    topics: { orders: 1 },
+    async half(app, half) {
+      if (half === 0) return
+      const { id } = await app.control('faults', { api: 'Produce', delayMs: DELAY_MS, times: 1 })
+      const keys = app.newKeys(4)
+      const written = app.writeKeys('orders', keys, 10, { 'batch.num.messages': 1, 'linger.ms': 0 })
+      await eventually('the first batch is delayed', async () => (await app.control(`faults/${id}`)).hits > 0)
+      await pass(DELAY_MS / 4)
+      await app.control('clear', {})
+      await written
+      for (const key of keys) app.expect('orders', `${key} 10`, 0)
+    },
+  },
+
   'many groups': {
     topics: { orders: 100 },
-    // In development, the narrator examines all groups at the next pause.
-    causesLaterWork: true,
     async half(app, half) {
       await app.write('orders', 1000, 100)
       const commit = await app.committer()
