@@ -138,6 +138,8 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
     const { config, budget } = this.#env
     budget.loaded()
     this.#confirm()
+    // A coordinator that moves more often than the interval would otherwise never scan.
+    if (this.#transactions.size > 0) this.#context.timers.schedule('first time-outs', 0, () => this.#abortTimedOut())
     this.#every('time-outs', config['transaction.abort.timed.out.transaction.cleanup.interval.ms'], () =>
       this.#abortTimedOut(),
     )

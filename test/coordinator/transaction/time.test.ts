@@ -17,6 +17,20 @@ t.test('a transaction that is open for longer than its timeout is aborted', asyn
   t.equal(await h.add(producer, ['orders-2']), ErrorCode.PRODUCER_FENCED)
 })
 
+t.test(
+  'a coordinator that moves every few seconds aborts a transaction after its timeout, and not before',
+  async (t) => {
+    let h = await Harness.start()
+    await h.add(await h.init(undefined, 12_000), ['orders-0'])
+    for (const written of [[], [], ['abort 1000:1 orders-0']]) {
+      await h.time.run(5000)
+      h = await h.restart()
+      await h.time.run(100)
+      t.same(h.leaders.written, written)
+    }
+  },
+)
+
 t.test('a producer is fenced if it commits after its transaction was aborted by the timeout', async (t) => {
   const h = await Harness.start()
   const producer = await h.init(undefined, 1000)
