@@ -3,6 +3,8 @@
 import { isLoopback, loopbackHost } from '../../base/loopback.ts'
 import type { HostPort } from '../../base/network.ts'
 import { parseHttpAddress } from '../../http/address.ts'
+import { SCRAM_NUMBER, type ScramMechanism } from '../../metadata/scram.ts'
+import { scramKey } from '../../metadata/security-delta.ts'
 import { isWildcard, usesSasl } from '../../net/listener.ts'
 import { type BrokerConfig, ConfigError } from '../../node/config/config.ts'
 import type { Node } from '../../node/node.ts'
@@ -68,7 +70,7 @@ export async function openNodeConsole(
     at,
     key: KEY,
     tls: nodes[0]!.security.tls,
-    target,
+    target: { ...target, hasScram: (user, mechanism) => running().some((node) => hasScram(node, user, mechanism)) },
     password,
     isReadOnly: config['odradek.console.read.only'],
     registry,
@@ -84,6 +86,9 @@ export async function openNodeConsole(
     throw error
   })
 }
+
+const hasScram = ({ components }: Node, name: string, mechanism: ScramMechanism): boolean =>
+  components?.loader.image.security.scram.has(scramKey({ name, mechanism: SCRAM_NUMBER[mechanism] })) ?? false
 
 const mechanismsOf = ({ security }: Node, listener: string) =>
   security.mechanismsOf(listener).filter(isPasswordMechanism)

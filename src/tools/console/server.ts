@@ -134,7 +134,8 @@ function routeOf(endpoint: ConsoleEndpoint, options: ConsoleOptions, access: Acc
       const { topic = '' } = path
       const input = await inputOf(endpoint, request, path, MAX_BODY_BYTES)
       const login = access.loginOf(request)
-      if (thread && endpoint.readsAll) return thread.run({ path: endpoint.path, topic, input, login })
+      if (thread && endpoint.readsAll)
+        return thread.run({ path: endpoint.path, topic, input, login, mechanism: access.sessions.mechanismOf(login) })
       const client = await access.sessions.clientOf(login)
       const controller = () => access.sessions.clientOf(login, 'controller').then(controllerView)
       try {

@@ -6,7 +6,7 @@ import type { Timer } from '../../base/time.ts'
 import { CONSOLE_CLIENT_ID } from '../../clients/identity.ts'
 import type { Login } from '../../http/guards.ts'
 import { HttpError } from '../../http/routes.ts'
-import { isScram } from '../../metadata/scram.ts'
+import { isScram, type ScramMechanism } from '../../metadata/scram.ts'
 import type { ClientSecurity } from '../../net/connector.ts'
 import { VERSION } from '../../node/version.ts'
 import { saslClient } from '../../security/sasl-client.ts'
@@ -35,6 +35,8 @@ export interface Target {
    * off per-user logins, and everyone shares the console's own credentials.
    */
   readonly mechanisms: readonly string[]
+  /** Returns whether the cluster has a password of this user for a SCRAM mechanism, if the console can know that. */
+  readonly hasScram?: (user: string, mechanism: ScramMechanism) => boolean
   readonly timeoutMs?: number | undefined
   /** Whether a broker shares the process with the console. */
   readonly isBesideBroker?: boolean
@@ -102,6 +104,27 @@ export class Sessions {
     }
   }
 
+  /** Returns the mechanism with which this login has last succeeded. */
+  mechanismOf(login: Login | undefined): string | undefined {
+    return this.#mechanisms.get(keyOf(login))
+  }
+
+  /** Takes over a mechanism that other sessions have found. */
+  setMechanism(login: Login | undefined, mechanism: string): void {
+    this.#mechanisms.set(keyOf(login), mechanism)
+  }
+
+  /** Orders the mechanisms so that a right password most likely passes at the first try. */
+  #mechanismsFor(login: Login): string[] {
+    const { mechanisms, hasScram } = this.#target
+    const rankOf = (mechanism: string): number => {
+      if (mechanism === this.mechanismOf(login)) return 0
+      if (hasScram === undefined || !isScram(mechanism)) return 2
+      return hasScram(login.user, mechanism) ? 1 : 3
+    }
+    return mechanisms.toSorted((one, other) => rankOf(one) - rankOf(other))
+  }
+
   #keep(client: Client, forget: () => void): void {
     const { timers } = this.#target.system
     if (this.#isClosed) return void client.close()
@@ -125,18 +148,10 @@ export class Sessions {
   }
 
   async #connect(login: Login | undefined): Promise<Client> {
-    const {
-      system,
-      servers,
-      security,
-      mechanisms,
-      isBesideBroker,
-      metadataVersion,
-      timeoutMs = TIMEOUT_MS,
-    } = this.#target
-    const known = this.#mechanisms.get(keyOf(login))
-    const inOrder = known === undefined ? mechanisms : [known, ...mechanisms.filter((one) => one !== known)]
-    const logins = login ? inOrder.map((mechanism) => saslClient({ mechanism, ...login }, system.random)) : []
+    const { system, servers, security, isBesideBroker, metadataVersion, timeoutMs = TIMEOUT_MS } = this.#target
+    const logins = login
+      ? this.#mechanismsFor(login).map((mechanism) => saslClient({ mechanism, ...login }, system.random))
+      : []
     const options = {
       clientId: CONSOLE_CLIENT_ID,
       software: { name: 'odradek', version: VERSION },
@@ -157,7 +172,7 @@ export class Sessions {
           ...options,
           security: { ...security, login: each, onRefused },
         })
-        if (login) this.#mechanisms.set(keyOf(login), each!.mechanism)
+        if (login) this.setMechanism(login, each!.mechanism)
         return client
       } catch (error) {
         if (!login || !isRefused) throw new HttpError(503, (error as Error).message)

@@ -242,3 +242,22 @@ t.test('a read-only console refuses every route that changes something', async (
   t.ok(Object.keys(paths).length > 30)
   t.same(allowed, ['topics/a/search', 'topics/a/download'])
 })
+
+for (const mechanisms of [
+  ['PLAIN', 'SCRAM-SHA-256'],
+  ['SCRAM-SHA-256', 'PLAIN'],
+] as const)
+  t.test(`a right password causes no failed login on a listener with ${mechanisms.join(' and ')}`, async (t) => {
+    const written = t.capture(process.stderr, 'write', () => true)
+    await using broker = await startBroker({
+      console: true,
+      logLevel: 'warn',
+      sasl: { users: { admin: 'a', plain: 'p' }, mechanisms },
+    })
+    const as = (login: string) => routesAt(broker.consoleUrl, loggedIn(login))
+    await as('admin:a').post('users', { name: 'scram', password: 's' })
+    for (const login of ['scram:s', 'plain:p']) for (const page of ['about', 'topics']) await as(login).get(page)
+    t.same(written(), [])
+    t.match(await as('scram:wrong').refusal('GET', 'topics'), /^401/)
+    t.not(written().length, 0, 'a wrong one does')
+  })

@@ -62,7 +62,8 @@ const sessions = new Sessions({
   metadataVersion: (server) => (ownServers.has(formatHostPort(server)) ? last.metadataVersion : undefined),
 })
 
-async function run({ path, topic = '', input, login }: RouteRequest): Promise<Reply> {
+async function run({ path, topic = '', input, login, mechanism }: RouteRequest): Promise<Reply> {
+  if (mechanism !== undefined) sessions.setMechanism(login, mechanism)
   const client = await sessions.clientOf(login)
   const controller = () => sessions.clientOf(login, 'controller').then(controllerView)
   const registry = hasRegistry ? parentRegistry() : undefined

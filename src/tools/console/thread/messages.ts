@@ -23,6 +23,8 @@ export interface RouteRequest {
   readonly topic?: string
   readonly input: InputOf<Fields>
   readonly login: Login | undefined
+  /** The SASL mechanism with which the main thread has logged the user in. */
+  readonly mechanism?: string | undefined
 }
 
 /**
