@@ -16,7 +16,7 @@
 
 import { OffsetCommitRequest, OffsetCommitResponse } from '../../protocol/api/08-offset-commit.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { type OffsetChange, offsetsAudit, ResetDetector } from './audit-groups.ts'
+import { type OffsetChange, ResetDetector } from './audit-groups.ts'
 import { demand, rightTo, split } from './authorize.ts'
 import { groupContext } from './group-context.ts'
 import { handlerFor } from './handler.ts'
@@ -26,7 +26,7 @@ import { topicNaming } from './topics.ts'
 const TOPIC_IDS_SINCE = 10
 
 export const offsetCommit = (services: Services) => {
-  const resets = new ResetDetector()
+  const resets = new ResetDetector(services)
   return handlerFor(OffsetCommitRequest, OffsetCommitResponse, {
     versions: [0, 10],
     requiredClusterAccess: 'per resource',
@@ -36,7 +36,7 @@ export const offsetCommit = (services: Services) => {
       const [topics, refused] = split(request.topics, rightTo(services, context, 'READ', 'TOPIC'), nameOf)
       const { groupId } = request
       const mayBeReset = request.memberId === '' && resets.mayBeReset(context, groupId)
-      const log = mayBeReset && offsetsAudit(services, context, groupId, 'set offsets from outside a group')
+      const log = mayBeReset && resets.audit(context, groupId)
       const committed = await services.groups.offsets.commitOffsets(
         { ...request, topics },
         groupContext(services, context),

@@ -3,6 +3,7 @@ import type { LeaveGroupRequest, LeaveGroupResponse } from '../../protocol/api/1
 import { ErrorCode } from '../../protocol/errors.ts'
 import { shortened } from '../base/bounded.ts'
 import { groupBy } from '../base/group-by.ts'
+import { LineLimit } from '../base/line-limit.ts'
 import { type ClientConnection, hasSocket } from '../base/request.ts'
 import { CLI_CLIENT_ID, CONSOLE_CLIENT_ID } from '../clients/identity.ts'
 import { senderOf } from './audit.ts'
@@ -10,6 +11,8 @@ import type { RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 
 const MAX_GROUPS_OF_CONNECTION = 100
+/** Short jobs each commit on a new connection. This many lines still show a whole reset by an unknown tool. */
+const LINES_A_MINUTE = 40
 
 const isAdminTool = (clientId: string): boolean =>
   clientId === CLI_CLIENT_ID || clientId === CONSOLE_CLIENT_ID || clientId.startsWith('adminclient-')
@@ -20,6 +23,23 @@ const isAdminTool = (clientId: string): boolean =>
  */
 export class ResetDetector {
   readonly #seen = new WeakMap<ClientConnection, Set<string>>()
+  readonly #services: Services
+  readonly #lines: LineLimit
+
+  constructor(services: Services) {
+    this.#services = services
+    this.#lines = new LineLimit(LINES_A_MINUTE, () =>
+      services.logger.info(
+        'further commits from outside a group are not logged in this minute, except those of admin tools',
+      ),
+    )
+  }
+
+  /** Like `offsetsAudit`, with a limit for the lines of clients that are no known tool. */
+  audit(context: RequestContext, groupId: string) {
+    const mayLog = () => isAdminTool(context.clientId) || this.#lines.admits(this.#services.clock.wallMs())
+    return offsetsAudit(this.#services, context, groupId, 'set offsets from outside a group', mayLog)
+  }
 
   mayBeReset({ connection, clientId }: RequestContext, groupId: string): boolean {
     if (!hasSocket(connection)) return false
@@ -46,12 +66,19 @@ export interface OffsetChange {
  * Call this before a request changes offsets. It returns a function that logs, for each topic, those of the request's
  * changes that made a difference. Others may commit in the group meanwhile.
  */
-export function offsetsAudit({ groups, logger }: Services, context: RequestContext, groupId: string, message: string) {
+export function offsetsAudit(
+  { groups, logger }: Services,
+  context: RequestContext,
+  groupId: string,
+  message: string,
+  mayLog = () => true,
+) {
   const before = new Map(Array.from(groups.offsetsOf(groupId), (one) => [`${one.topic} ${one.partition}`, one.offset]))
   return (changes: readonly OffsetChange[]): void => {
     const wasOf = ({ topic, partition }: OffsetChange) => before.get(`${topic} ${partition}`)
     const real = changes.filter((change) => wasOf(change) !== change.offset)
     for (const [topic, same] of groupBy(real, ({ topic }) => topic)) {
+      if (!mayLog()) return
       const offsets = same.map((one) => `${one.partition}:${wasOf(one) ?? 'none'}->${one.offset ?? 'none'}`).join()
       logger.info(message, { group: groupId, topic, offsets, ...senderOf(context) })
     }

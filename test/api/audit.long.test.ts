@@ -112,7 +112,7 @@ t.test('a consumer that commits from outside its group gets one line for its con
 })
 
 t.test('a line has only the offsets of its own request, and a client of many groups floods no log', async (t) => {
-  const { port, changes, command } = await startNode(t)
+  const { port, changes, command, log } = await startNode(t)
   await command('topics create payroll')
   const wires = [await Wire.open(port), await Wire.open(port)]
   for (const wire of wires) t.teardown(() => wire.close())
@@ -126,7 +126,10 @@ t.test('a line has only the offsets of its own request, and a client of many gro
   t.match(changes().sort(), [/topic=orders offsets=0:none->1/, /topic=payroll offsets=0:none->2/])
   for (const offset of [1, 2])
     for (let group = 0; group < 110; group++) await commit(wires[0]!, `${group}`, 'orders', offset)
-  t.equal(changes().length, 99)
+  t.equal(changes().length, 38)
+  t.equal(log.filter((line) => line.includes('further commits from outside a group')).length, 1)
+  await command('groups reset-offsets g --topic orders --to-earliest --execute')
+  t.match(changes(), [/topic=orders offsets=0:1->0/], 'the reset of a tool is logged all the same')
 })
 
 t.test('a member that is removed gets a line, and one that leaves gets none', async (t) => {

@@ -4,13 +4,14 @@ import { type LoggedRefusal, RECENT_MS } from '../../../protocol/observations.ts
 import { isAnswer, NOTHING_TO_CHANGE, REMEDIES, remedyFor } from '../../../protocol/remedies.ts'
 import { clusterCommands } from '../../base/advice.ts'
 import { BoundedMap } from '../../base/bounded.ts'
+import { LineLimit } from '../../base/line-limit.ts'
 import type { Logger } from '../../base/logger.ts'
 import { clientKey } from '../../clients/identity.ts'
 import { denialText, operationWord, remedyOfDenial, resourceText } from '../../journal/denial-text.ts'
 import type { Failure } from '../witness/failure.ts'
 
 const MAX_REFUSALS = 200
-const LINES = { most: 20, withinMs: 60_000 }
+const LINES_A_MINUTE = 20
 
 /** Errors that the protocol calls final, but from which every client recovers without its application. */
 const RECOVERED = [
@@ -49,16 +50,19 @@ export class RefusalLog {
   readonly #logger: Logger
   readonly #refusals = new BoundedMap<string, LoggedRefusal>(MAX_REFUSALS)
   readonly #looks = new BoundedMap<string, LoggedRefusal>(MAX_REFUSALS)
-  #lines = { count: 0, sinceMs: 0 }
+  readonly #lines: LineLimit
 
   constructor(logger: Logger) {
     this.#logger = logger
+    this.#lines = new LineLimit(LINES_A_MINUTE, () =>
+      logger.warn('further refusals of this minute are not logged; odradek doctor lists the recent ones'),
+    )
   }
 
   add(client: Client, api: string, code: number, failure: Failure, nowMs: number): void {
     if (!isIncurable(api, code, failure)) return
     const { error, topic, groupId, transactionalId, message, denial } = failure
-    if (!this.#isNew(this.#refusals, client, api, failure, nowMs) || !this.#mayLog(nowMs)) return
+    if (!this.#isNew(this.#refusals, client, api, failure, nowMs) || !this.#lines.admits(nowMs)) return
     const { clientId, host } = client
     const fields = { client: clientId, host, topic, group: groupId, transactionalId }
     if (denial === undefined)
@@ -78,7 +82,7 @@ export class RefusalLog {
 
   /** Logs what a tool was denied to look at. It has asked by itself and goes on without, so nothing is to be done. */
   addLook(client: Client, api: string, failure: Failure, nowMs: number): void {
-    if (!this.#isNew(this.#looks, client, api, failure, nowMs) || !this.#mayLog(nowMs)) return
+    if (!this.#isNew(this.#looks, client, api, failure, nowMs) || !this.#lines.admits(nowMs)) return
     const fields = { client: client.clientId, host: client.host, ...fieldsOf(failure.denial!) }
     this.#logger.info(`refused ${api} of a tool: ${denialText(failure.denial!)}`, fields)
   }
@@ -102,12 +106,5 @@ export class RefusalLog {
   clear(): void {
     this.#refusals.clear()
     this.#looks.clear()
-  }
-
-  #mayLog(nowMs: number): boolean {
-    if (nowMs - this.#lines.sinceMs > LINES.withinMs) this.#lines = { count: 0, sinceMs: nowMs }
-    if (++this.#lines.count === LINES.most + 1)
-      this.#logger.warn('further refusals of this minute are not logged; odradek doctor lists the recent ones')
-    return this.#lines.count <= LINES.most
   }
 }
