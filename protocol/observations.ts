@@ -311,6 +311,15 @@ export interface Evidence {
   readonly transactors?: readonly TransactorEvidence[]
   /** Those of the last 30 minutes. Older releases leave this field out. */
   readonly oldVersions?: readonly OldVersionUse[]
+  /** Those of the last 30 minutes. Older releases leave this field out. */
+  readonly savedBatches?: readonly SavedBatch[]
+}
+
+/** A client whose first batch for a partition of this topic would have been overtaken without the guard (ADR 42). */
+export interface SavedBatch {
+  readonly clientId: string
+  readonly topic: string
+  readonly lastMs: number
 }
 
 /** A client's last request in a version that Apache Kafka 4 has removed (KIP-896). */

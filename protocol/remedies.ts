@@ -100,3 +100,7 @@ export const adviceFor = (error: string, message?: string): string =>
   REMEDIES[error] ??
   IF_LASTING[error] ??
   'Retries do not cure this error. Mend the findings about the cluster first, if there are any. Then look in the logs of the client and the broker.'
+
+/** What rules out on any broker that a producer's first batch is overtaken (ADR 42). */
+export const FIRST_DELIVERY_ADVICE =
+  "Wait for a producer's first delivery to each partition before you send more there."

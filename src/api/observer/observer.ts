@@ -24,6 +24,7 @@ import type { GroupEvent } from '../../coordinator/group/group-event.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import type { SavedBatches } from '../../replica/serve/saved-batches.ts'
 import type { Authorizer } from '../../security/authorizer.ts'
 import { rechecked } from '../witness/denials.ts'
 import type { Exchange, Facts, Link } from '../witness/facts.ts'
@@ -54,6 +55,7 @@ export interface ObserverOptions {
   authorizer?(): Authorizer | undefined
   quorum(): NodeEvidence['quorum']
   replicas(): Pick<ReplicaManager, 'partition' | 'partitions'>
+  savedBatches(): SavedBatches
   connections(): Iterable<ClientConnection>
   readonly transactionalIds: Presence<ClientConnection>
   isListeningOn(port: number): boolean
@@ -250,6 +252,7 @@ export class Observer implements Facts {
     this.#autoCreated.clear()
     this.#refusalLog.clear()
     this.#oldVersions.clear()
+    this.#options.savedBatches().clear()
     this.#clients = new ClientHistories(this.#options.clock)
     this.#groups = new GroupHistories(this.#options.scale)
     this.#partitions = new PartitionHistories(this.#consumers.isOpen)
@@ -278,6 +281,10 @@ export class Observer implements Facts {
       clients: clients.map((client) => client.evidence(may, this.#lastingRefusals(client, nowMs), nowMs)),
       refusals: visibleOf(this.#rechecked(this.#refusalLog.recent(nowMs)), may),
       oldVersions: this.#oldVersions.recent(nowMs),
+      savedBatches: this.#options
+        .savedBatches()
+        .recent(nowMs)
+        .filter(({ topic }) => may.topic(topic)),
       autoCreated: [...this.#autoCreated].flatMap(([id, one]) => (this.#nameOf(id) && may.topic(one.topic) ? one : [])),
       groups: this.#groups.evidence(may, connected, nowMs),
       partitions: this.#led()

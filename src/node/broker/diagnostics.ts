@@ -70,6 +70,7 @@ function createObserver(
     authorizer: () => services.authorizer,
     quorum: () => ({ leaderId: quorum.answeringLeaderId, voters: quorum.voters.map(({ id }) => id) }),
     replicas: () => broker.replicas,
+    savedBatches: () => broker.replicas.firstBatchGuard.saved,
     connections: () => broker.server.connections,
     transactionalIds: clients.transactionalIds,
     isListeningOn: (port) => broker.server.listeners.some(({ bound }) => bound[0]?.port === port),

@@ -244,12 +244,12 @@ export class ProduceOperation implements WriteWaiter {
 
   /** The refusal is not OUT_OF_ORDER_SEQUENCE_NUMBER, which ends a transaction or a producer of librdkafka. */
   #appendInOrder(partition: Partition, entry: ProduceEntry, runCheck: CheckRunner): ProduceResult {
-    const { connection } = this.#request
+    const { connection, client } = this.#request
     const verdict = connection && this.#manager.firstBatchGuard.judge(connection, entry, partition)
     if (verdict?.mayOvertake)
       return { ...this.#fail(entry, ErrorCode.NOT_LEADER_OR_FOLLOWER), errorMessage: MAY_OVERTAKE }
     const result = this.#appendTo(partition, entry, runCheck)
-    verdict?.stored()
+    verdict?.stored(client?.clientId ?? '')
     return result
   }
 

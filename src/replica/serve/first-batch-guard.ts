@@ -9,6 +9,7 @@ import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import { MAX_NAME_LENGTH } from '../../metadata/topic-names.ts'
 import type { Partition } from '../partition.ts'
 import type { PartitionName, ProduceEntry } from '../types.ts'
+import { SavedBatches } from './saved-batches.ts'
 
 /**
  * The libraries that send a batch before the previous one is answered, and retry from their oldest. The value is how
@@ -42,6 +43,8 @@ interface Series {
   oldest: number
   last: number
   isRetried: boolean
+  /** The sequence number of the first batch that the guard has refused. */
+  firstRefused?: number
   /** The transaction can only be aborted, so the order of its batches no longer matters. */
   isLost?: boolean
 }
@@ -59,6 +62,7 @@ export interface FirstBatchGuardOptions {
  * sequence number from an unknown producer, since it may have forgotten that producer.
  */
 export class FirstBatchGuard {
+  readonly saved: SavedBatches
   readonly #options: FirstBatchGuardOptions
   /** In the order of `lastMs`. */
   readonly #series = new Map<string, Series>()
@@ -69,6 +73,7 @@ export class FirstBatchGuard {
 
   constructor(options: FirstBatchGuardOptions) {
     this.#options = options
+    this.saved = new SavedBatches(options.logger)
   }
 
   watches({ library }: Sender): boolean {
@@ -119,8 +124,12 @@ export class FirstBatchGuard {
       !series.isLost &&
       (batch.baseSequence > series.oldest ||
         (batch.baseSequence > 0 && this.#mayFollowOtherLeader(sender, series, partition)))
-    const stored = () => {
+    if (mayOvertake) series.firstRefused ??= batch.baseSequence
+    const stored = (clientId: string) => {
       this.#series.delete(key)
+      // A producer that was only forgotten begins its retry with the batch that was refused first.
+      if (batch.baseSequence < (series?.firstRefused ?? 0))
+        this.saved.add(clientId, partition.topic, this.#options.clock.wallMs())
       if (batch.baseSequence > 0 && !series?.isRetried && this.watches(sender)) this.#warnIfWasFull()
     }
     return { mayOvertake, stored }
@@ -181,5 +190,5 @@ export class FirstBatchGuard {
 
 interface Verdict {
   readonly mayOvertake: boolean
-  stored(): void
+  stored(clientId: string): void
 }

@@ -15,7 +15,7 @@ import { lostRecords } from './checks/lost-records.ts'
 import { idleMembers, rebalancingGroups, unreadPartitions } from './checks/members.ts'
 import { missedRecords } from './checks/missed-records.ts'
 import { oldVersions } from './checks/old-versions.ts'
-import { singleUseProducers, timestampsInSeconds } from './checks/producers.ts'
+import { savedFirstBatches, singleUseProducers, timestampsInSeconds } from './checks/producers.ts'
 import { recentRefusals } from './checks/recent-refusals.ts'
 import { refusedClients } from './checks/refusals.ts'
 import { minInSyncReplicas } from './checks/replicas.ts'
@@ -86,7 +86,7 @@ export async function examine(
     ],
     'Memory budgets': fillingBudgets,
     'Refused clients': refusedClients,
-    ...(isThorough && { 'Versions of requests': oldVersions }),
+    ...(isThorough && { 'Versions of requests': oldVersions, 'First batches': savedFirstBatches }),
     Quotas: throttledClients,
     Producers: () => [...singleUseProducers(survey), ...timestampsInSeconds(survey)],
     'Deleted records': deletedRecords,

@@ -60,6 +60,7 @@ export const FINDING_KINDS = [
   'setting-overruled',
   'replication-throttled',
   'old-api-version',
+  'first-batch-saved',
   'not-checked',
 ] as const
 

@@ -8,6 +8,7 @@ import type {
   LoggedRefusal,
   OldVersionUse,
   PartitionEvidence,
+  SavedBatch,
   TransactorEvidence,
   TruncationEvidence,
 } from '../../../protocol/observations.ts'
@@ -80,6 +81,7 @@ export class Survey {
   readonly transactors: TransactorEvidence[] = []
   readonly refusals: LoggedRefusal[] = []
   readonly oldVersions: OldVersionUse[] = []
+  readonly savedBatches: SavedBatch[] = []
   readonly budgets: (BudgetUse & { readonly nodeId: number })[] = []
   readonly truncations: (TruncationEvidence & { readonly nodeId: number })[] = []
   /**
@@ -280,6 +282,7 @@ export class Survey {
     for (const use of evidence.budgets ?? []) this.budgets.push({ ...use, nodeId })
     this.refusals.push(...(evidence.refusals ?? []))
     this.oldVersions.push(...(evidence.oldVersions ?? []))
+    this.savedBatches.push(...(evidence.savedBatches ?? []))
     for (const one of acksOne) this.acksOneClients.set(partitionKey(one), one.clientId)
     this.#clocks.set(nodeId, nowMs)
     for (const client of clients) this.clients.push(client)

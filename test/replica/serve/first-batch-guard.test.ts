@@ -63,6 +63,20 @@ t.test('batches behind a refused first batch are refused too, until that one is 
   t.same(await send([0, 1, 2], { topic: 'new' }), [NONE, NONE, NONE])
 })
 
+t.test(
+  'the log says once that a first batch was saved, and nothing for a producer that was only forgotten',
+  async (t) => {
+    const { arrive, send, warnings } = await start({ leaderEpoch: 1 })
+    t.same(await send([5, 6, 5, 6]), [RETRY, RETRY, NONE, NONE])
+    t.same(warnings, [])
+    arrive(0, { producerId: 8 })
+    t.same(await send([1, 0], { producerId: 8 }), [RETRY, NONE], 'the first batch was refused')
+    t.match(warnings, [/^kept a later batch from overtaking a producer's first.*Wait for a producer's first delivery/])
+    t.same(await send([1, 0], { producerId: 9 }), [RETRY, NONE], 'it was at the former leader')
+    t.equal(warnings.length, 1)
+  },
+)
+
 t.test('a producer that gives up its first batch goes on with its first retry, or with a new epoch', async (t) => {
   const { arrive, send } = await start()
   arrive(0)

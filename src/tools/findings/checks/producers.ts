@@ -1,8 +1,9 @@
+import { FIRST_DELIVERY_ADVICE } from '../../../../protocol/remedies.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { CLI_CLIENT_ID } from '../../../clients/identity.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
-import { clientSubject, duration } from '../words.ts'
+import { clientSubject, duration, listed } from '../words.ts'
 
 /** Finds clients that open a new connection for each Produce request. */
 export function singleUseProducers({ clients, nowMs }: Survey): Finding[] {
@@ -51,3 +52,20 @@ export function timestampsInSeconds({ clients, topics }: Survey): Finding[] {
     }
   })
 }
+
+/** Notes the clients that have kept a batch only because of the guard of first batches (ADR 42). */
+export const savedFirstBatches = ({ savedBatches }: Survey): Finding[] =>
+  Array.from(
+    groupBy(savedBatches, ({ clientId }) => clientId),
+    ([clientId, saved]) => ({
+      kind: 'first-batch-saved',
+      severity: 'warning',
+      isNote: true,
+      summary:
+        `${clientSubject(clientId)} has sent a batch that would have overtaken its first batch for a partition of ` +
+        `${listed([...new Set(saved.map(({ topic }) => topic))])}. The broker has prevented that, but Apache Kafka 4.4 can lose the first batch.`,
+      evidence: [],
+      advice: FIRST_DELIVERY_ADVICE,
+      clientId,
+    }),
+  )
