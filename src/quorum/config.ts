@@ -1,4 +1,10 @@
-import { boolean, type ConfigOf, configTable, int, list, long, string } from '../base/config.ts'
+import { boolean, type ConfigKey, type ConfigOf, configTable, int, list, long, string } from '../base/config.ts'
+
+/** Defines a list of addresses. As in Apache Kafka, a listener's name before a host, such as `CONTROLLER://`, is ignored. */
+function addresses(options: { default: readonly string[]; doc: string }): ConfigKey<readonly string[]> {
+  const key = list(options)
+  return { ...key, parse: (raw) => key.parse(raw).map((item) => item.replace(/^(\d+@)?[\w%.-]*:\/\//, '$1')) }
+}
 
 const MIN_SEGMENT_BYTES = 8388608
 const WEEK_MS = 7 * 24 * 3600 * 1000
@@ -16,7 +22,7 @@ export const quorumConfig = configTable({
     default: false,
     doc: 'Whether a controller that is not a voter adds itself to the voters of its quorum (KIP-1186).',
   }),
-  'controller.quorum.bootstrap.servers': list({
+  'controller.quorum.bootstrap.servers': addresses({
     default: [],
     doc: 'Addresses of controllers, as host:port, for a quorum that keeps its voters in the metadata log (KIP-853).',
   }),
@@ -55,7 +61,7 @@ export const quorumConfig = configTable({
     min: 0,
     doc: 'Milliseconds after a failed request before the next one to the same node of the quorum.',
   }),
-  'controller.quorum.voters': list({
+  'controller.quorum.voters': addresses({
     default: [],
     doc: 'Static voters, as id@host:port. Leave it empty if the quorum keeps its voters in the metadata log (KIP-853).',
   }),

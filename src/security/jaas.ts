@@ -16,7 +16,7 @@ const FLAGS = ['required', 'requisite', 'sufficient', 'optional']
  */
 const BLANKS = /(?:\s|\/\/[^\n]*|\/\*[\s\S]*?\*\/)*/y
 /** Matches one token: a word, a quoted text, or a single character. */
-const TOKEN = /([\w.$+/:@-]+)|"((?:\\[\s\S]|[^"\\\n])*)"|'((?:\\[\s\S]|[^'\\\n])*)'|([\s\S])/y
+const TOKEN = /([\p{L}\p{M}\p{N}_.$+/:@-]+)|"((?:\\[\s\S]|[^"\\\n])*)"|'((?:\\[\s\S]|[^'\\\n])*)'|([\s\S])/uy
 /**
  * Matches the option names that error messages may quote. Any other text is not quoted, because it could be part of a
  * password.
@@ -98,7 +98,7 @@ function entryIn(tokens: Tokens, first: Token | undefined, expand = (value: stri
   for (let token = tokens.next(); token?.sign !== ';'; token = tokens.next()) {
     if (token === undefined || token.sign === '}')
       throw new JaasError(`the entry of ${module} does not end with a semicolon`)
-    const { name } = token
+    const name = token.word
     if (name === undefined) throw new JaasError(`expected an option of ${module}, or a semicolon`)
     const isAssigned = tokens.next()?.sign === '='
     const value = isAssigned ? tokens.next()?.word : undefined

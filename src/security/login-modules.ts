@@ -48,11 +48,27 @@ export function loginInFile(file: JaasFile, sections: readonly string[], mechani
   const section = sections.find((name) => file.sections.has(name))
   if (section === undefined)
     throw new SaslConfigError(`Mechanism ${mechanism}: ${file.name} has no section ${sections.join(' or ')}.`)
-  const place = `The section ${section} of ${file.name}`
+  const place = placeOf(file, section)
   if (!file.sections.get(section)!.some(({ module }) => module === moduleOf(mechanism)))
     throw new SaslConfigError(`${place} lacks ${moduleOf(mechanism)}, which mechanism ${mechanism} needs.`)
   return { options: optionsInFile(file, [section], mechanism), place }
 }
+
+/**
+ * Returns the login with which a node authenticates itself. If the mechanism's module has no user name, the
+ * first other module of the section that has one counts, since Java gives all of them to the same subject.
+ */
+export function ownLoginInFile(file: JaasFile, sections: readonly string[], mechanism: string): Login {
+  const section = sections.find((name) => file.sections.has(name)) ?? ''
+  const other = file.sections
+    .get(section)
+    ?.find(({ module, options }) => [PLAIN_MODULE, SCRAM_MODULE].includes(module) && options.has('username'))
+  if (other === undefined || optionsInFile(file, sections, mechanism).has('username'))
+    return loginInFile(file, sections, mechanism)
+  return { options: other.options, place: placeOf(file, section) }
+}
+
+const placeOf = (file: JaasFile, section: string): string => `The section ${section} of ${file.name}`
 
 /**
  * Returns the options of a SASL mechanism's login module in a JAAS file, or an empty map if the module is missing. If

@@ -8,6 +8,7 @@ import {
   loginInKey,
   moduleOf,
   optionsInFile,
+  ownLoginInFile,
   serverSections,
 } from './login-modules.ts'
 import {
@@ -75,7 +76,7 @@ export function saslSettings(source: SaslSource, listener: string): SaslSettings
   for (const mechanism of enabled) if (mechanism !== OAUTHBEARER) refuseCallbackHandler(source, listener, mechanism)
   // The setting is read only to validate it. Its value is not needed, since only one principal builder is supported.
   settingOf(source, listener, 'principal.builder.class')
-  const passwords = enabled.includes('PLAIN') ? passwordsOf(jaasOf(source, listener, 'PLAIN').options) : new Map()
+  const passwords = enabled.includes('PLAIN') ? plainUsers(source, listener) : new Map()
   return {
     mechanisms: orderForClients(enabled),
     passwords,
@@ -121,7 +122,7 @@ export function ownCredentials(source: SaslSource, listener: string, key: Mechan
       (name) => settingOf(source, listener, name, mechanism)?.toString(),
       oauthOptions(source, listener),
     )
-  return credentialsIn(jaasOf(source, listener, mechanism), mechanism)
+  return credentialsIn(jaasOf(source, listener, mechanism, ownLoginInFile), mechanism)
 }
 
 /**
@@ -170,13 +171,26 @@ export const settingKey = (key: string, listener: string, mechanism?: string): s
  * Finds the JAAS login module for a listener's SASL mechanism. It tries
  * `listener.name.<listener>.<mechanism>.sasl.jaas.config`, then plain `sasl.jaas.config`, and then the JAAS file.
  */
-function jaasOf({ values, given, jaasFile }: SaslSource, listener: string, mechanism: string): Login {
+function jaasOf(
+  { values, given, jaasFile }: SaslSource,
+  listener: string,
+  mechanism: string,
+  inFile = loginInFile,
+): Login {
   const [own, general] = [settingKey(JAAS_CONFIG, listener, mechanism), values[JAAS_CONFIG]]
   if (given.has(own)) return loginInKey(mechanism, own, given.get(own)!)
   if (general !== null && (jaasFile === undefined || general.includes(moduleOf(mechanism))))
     return loginInKey(mechanism, JAAS_CONFIG, general)
-  if (jaasFile !== undefined) return loginInFile(jaasFile, serverSections(listener), mechanism)
+  if (jaasFile !== undefined) return inFile(jaasFile, serverSections(listener), mechanism)
   throw new SaslConfigError(`Listener ${listener}: mechanism ${mechanism} needs ${own}, or a JAAS file in KAFKA_OPTS.`)
+}
+
+/** Apache Kafka ignores sasl.jaas.config without a prefix. So if that key names no users, those of the JAAS file count. */
+function plainUsers(source: SaslSource, listener: string): ReadonlyMap<string, string> {
+  const { options, place } = jaasOf(source, listener, 'PLAIN')
+  const users = passwordsOf(options)
+  if (users.size > 0 || place !== JAAS_CONFIG) return users
+  return passwordsOf(optionsInFile(source.jaasFile, serverSections(listener), 'PLAIN'))
 }
 
 function passwordsOf(options: JaasEntry['options']): ReadonlyMap<string, string> {

@@ -31,7 +31,8 @@ t.test('errors for an invalid JAAS entry contain no secrets', (t) => {
     ['M required ="hush";', /expected an option/],
     ['hush', /after the login module/],
     ['"hush" required;', /must begin with a login module/],
-    ['M required "hush";', /expected an option/],
+    ['M required = "hush";', /expected an option/],
+    ['M required "hush";', /an option has no value/],
     ['M required password="x" hush;', /an option has no value/],
     ['M required; N required;', /more than one login module/],
   ] as const) {

@@ -22,12 +22,6 @@ import { parseScramArgument, ScramArgumentError } from '../../security/scram-arg
 import { type BrokerConfig, ConfigError } from '../config/config.ts'
 import { isController, nodeListeners } from '../config/listeners.ts'
 
-/**
- * Accepts any 22 Base64 characters as a cluster id. The check is lenient because many Docker Compose files use
- * MkU3OEVBNTcwNTJENDM2Qk, which is not a correctly encoded UUID (those end in A, Q, g or w).
- */
-const CLUSTER_ID = /^[\w-]{22}$/
-
 /** Specifies the initial voters of a dynamic quorum, which does not use `controller.quorum.voters` (KIP-853). */
 export type FirstVoters =
   | { readonly kind: 'standalone' }
@@ -81,8 +75,8 @@ export function storageInfo({ disk }: Pick<System, 'disk'>, config: BrokerConfig
 export function formatStorage(system: Pick<System, 'clock' | 'disk' | 'random'>, options: FormatOptions): string[] {
   const { config, clusterId, ignoreFormatted } = options
   const { clock, disk } = system
-  if (!CLUSTER_ID.test(clusterId))
-    throw new ConfigError(`Cluster id ${clusterId}: expected a UUID in base64, 22 characters.`)
+  if (clusterId.trim() === '')
+    throw new ConfigError('The cluster id is empty. "odradek storage random-uuid" prints a new one.')
   const voters = firstVoters(system, options)
   const users = (options.scramUsers ?? []).map((text) => scramUser(text, system))
   const formatted = storageInfo(system, config)

@@ -99,3 +99,31 @@ t.test('if no listener needs the JAAS file, a syntax error in the file causes on
   const keys = { 'sasl.enabled.mechanisms': 'SCRAM-SHA-256', 'sasl.jaas.config': `${SCRAM} username="a" password="b";` }
   t.match(saslWith('rubbish', keys).warnings, [/jaas\.conf of KAFKA_OPTS cannot be read: line 1/])
 })
+
+t.test('the name of an option may be quoted, and a word may have any letters', async (t) => {
+  const users = `${PLAIN} "user_ann@example.com"="a" 'user_o brien'=b user_müller=größe;`
+  const expected = { 'ann@example.com': 'a', 'o brien': 'b', müller: 'größe' }
+  const key = { 'listener.name.outside.plain.sasl.jaas.config': users }
+  t.strictSame(saslWith(`KafkaServer { ${users} ${SCRAM} username=n password=p; };`, key).users, [expected, expected])
+})
+
+t.test("a node's own login may stand in another module of its section, unless its own module has one", async (t) => {
+  const plain = `${PLAIN} username="of-plain" password="p" user_alice="a";`
+  for (const [scram, user] of [
+    [`${SCRAM};`, 'of-plain'],
+    ['', 'of-plain'],
+    [`${SCRAM} username="of-scram" password="p";`, 'of-scram'],
+  ])
+    t.strictSame(saslWith(`KafkaServer { ${plain} ${scram} };`).toBrokers, {
+      mechanism: 'SCRAM-SHA-256',
+      user,
+      password: 'p',
+    })
+})
+
+t.test('the users of the JAAS file count if sasl.jaas.config without a prefix names none', async (t) => {
+  const login = `${PLAIN} username="node" password="p"`
+  t.strictSame(saslWith(TEXT, { 'sasl.jaas.config': `${login};` }).users, [{ alice: 'a', bob: 'b' }, { carol: 'c' }])
+  t.strictSame(saslWith(TEXT, { 'sasl.jaas.config': `${login} user_eve="e";` }).users, [{ eve: 'e' }, { eve: 'e' }])
+  t.strictSame(saslWith(TEXT, { 'listener.name.outside.plain.sasl.jaas.config': `${login};` }).users[1], {})
+})

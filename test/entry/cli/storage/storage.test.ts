@@ -86,7 +86,7 @@ t.test('storage format rejects invalid voters and cluster ids', async (t) => {
     [['-s', '-N'], /Give only one of/],
   ]
   for (const [args, stderr] of wrong) t.match(await format(file, ...args), { code: 1, stdout: '', stderr })
-  t.match(await storage('format', '-t', 'short', '-c', file, '-s'), { code: 1, stderr: /expected a UUID/ })
+  t.match(await storage('format', '-t', ' ', '-c', file, '-s'), { code: 1, stderr: /cluster id is empty/ })
   t.match(await format(file, '--no-initial-controllers'), { code: 0, stdout: /^Formatted / })
 })
 
@@ -112,4 +112,10 @@ t.test('storage recover names the lost offsets of a single broker, and acts only
   await using second = await startBroker({ dataDir, profile: 'production' })
   const read = await runCommand(['consume', 'kept', '-b', `127.0.0.1:${second.port}`, '--exit'])
   t.match(read, { code: 0, stdout: 'x\n' })
+})
+
+t.test('storage format takes any cluster id that a start takes', async (t) => {
+  const { file, dir } = configFile(t)
+  t.match(await storage('format', '-t', 'prod-cluster', '-c', file, '-s'), { code: 0, stdout: `Formatted ${dir}.\n` })
+  t.match((await storage('info', '-c', file)).stdout, /cluster\.id=prod-cluster,/)
 })
