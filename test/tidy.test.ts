@@ -223,6 +223,40 @@ t.test(
   },
 )
 
+/** Every other part asks `EffectiveConfig`, so that it acts on the value that DescribeConfigs reports. */
+const READERS_OF_STORED_CONFIGS = {
+  'keep the image': ['delta', 'image', 'image-records', 'snapshot-changes'].map((name) => `metadata/${name}`),
+  'give the effective values': ['metadata/effective-config', 'node/config/live-config'],
+  'parse keys that have only one level': ['metadata/tiered-topics', 'api/telemetry/subscriptions'],
+  'change them': [
+    'api/alter-configs',
+    'controller/alter-configs',
+    'controller/balance/rebalancer',
+    'controller/balance/throttle',
+    'controller/create-topics',
+    'controller/delete-topics',
+    'controller/update-features',
+    'node/controller-client',
+    'tools/chaos/disrupted-cluster',
+    'tools/initial-data/load-dump/load',
+    'tools/initial-data/load-dump/load-client',
+  ],
+  'copy them': ['tiered/owner/ownership', 'tools/local-cluster/cluster-admin'],
+  'describe them': [
+    'api/74-list-config-resources',
+    'api/audit',
+    'node/mismatches/mismatches',
+    'node/mismatches/stored-configs',
+  ],
+  'keep notes among them': ['node/recovery/cleaning-holds', 'tiered/owner/notes'],
+}
+
+t.test('only a few files read the stored text of dynamic configs', async (t) => {
+  const reads = /\bconfigs\s*\.\s*(?:of|resources)\b|\bConfigsImage\b/
+  const listed = Object.values(READERS_OF_STORED_CONFIGS).flatMap((names) => names.map((name) => `src/${name}.ts`))
+  t.same(sources.filter((path) => reads.test(codeOf(read(path), { strings: false }))).sort(), listed.sort())
+})
+
 t.test('each folder imports only folders that are listed above it in the table of ARCHITECTURE.md', async (t) => {
   const folders = [...ALLOWED_IMPORTS.keys()]
   t.ok(folders.length > 10, 'the table was found')

@@ -6,14 +6,15 @@
 #   compat/apache/run.sh transactions   transactions in which brokers of both take part
 #   compat/apache/run.sh tokens         logins with OAUTHBEARER and delegation tokens; needs kcat
 #   compat/apache/run.sh quiet          a topic without traffic, with leaders and followers of both
+#   compat/apache/run.sh old-configs    a directory of Apache Kafka 3.9.1 with configs that 4.0 has removed
 #   compat/apache/run.sh mixed          a cluster whose nodes are killed
 #   compat/apache/run.sh quotas         only when named: the rates of clients with a quota; needs kcat
 # After `all` or `directory`, further arguments choose the scenarios of data directories by a part of their name.
 # Needs a JDK of 17 or newer and Maven, which downloads the jars to target/ at the first run.
 set -euo pipefail
 case ${1:-all} in
-  all | directory | compaction | transactions | tokens | quiet | mixed | quotas) ;;
-  *) echo "usage: compat/apache/run.sh [directory|compaction|transactions|tokens|quiet|mixed|quotas]" >&2; exit 2 ;;
+  all | directory | compaction | transactions | tokens | quiet | old-configs | mixed | quotas) ;;
+  *) echo "usage: compat/apache/run.sh [directory|compaction|transactions|tokens|quiet|old-configs|mixed|quotas]" >&2; exit 2 ;;
 esac
 cd "$(dirname "$0")"
 ./install.sh
@@ -25,6 +26,7 @@ case ${1:-all} in all | compaction) node compaction.js || status=1 ;; esac
 case ${1:-all} in all | transactions) node transactions.js || status=1 ;; esac
 case ${1:-all} in all | tokens) node tokens.js || status=1 ;; esac
 case ${1:-all} in all | quiet) node quiet.js || status=1 ;; esac
+case ${1:-all} in all | old-configs) node old-configs.js || status=1 ;; esac
 case ${1:-all} in quotas) node quotas.js || status=1 ;; esac
 case ${1:-all} in all | mixed) node ../../dist/test/soak/main.js mixed || status=1 ;; esac
 exit $status

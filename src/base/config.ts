@@ -376,6 +376,10 @@ export function parseValue(table: ConfigTable, name: string, raw: string): Parse
   }
 }
 
+/** Returns the settings whose keys the table has, and whose values they accept. */
+export const usableOf = (table: ConfigTable, settings: Iterable<[string, string]>): [string, string][] =>
+  [...settings].filter(([name, raw]) => Object.hasOwn(table, name) && parseValue(table, name, raw).ok)
+
 export interface ParsedConfig<Table extends ConfigTable> {
   /** The value of every key in the table: the configured value if it is valid, otherwise the default. */
   values: ConfigOf<Table>

@@ -166,7 +166,8 @@ function problemOfChanges(
   const set = [...changes].filter((change): change is [string, string] => change[1] !== null)
   // Configs can conflict with each other, so validate the new values together with the existing overrides. For broker
   // configs, checking for conflicts is left to the broker.
-  const kept = resourceType === RESOURCE.BROKER ? [] : [...image.configs.of(resourceType, resourceName)]
+  const kept =
+    resourceType === RESOURCE.BROKER ? [] : rules.inForce(resourceType, image.configs.of(resourceType, resourceName))
   const overrides = new Map([...kept.filter(([name]) => changes.get(name) !== null), ...set])
   let wrong = set.length === 0 ? undefined : rules.check(resourceType, overrides)
   if (resourceType === RESOURCE.TOPIC) wrong ??= rules.checkTiering(image, resourceName, overrides)

@@ -1,5 +1,7 @@
-import { type ConfigTable, nearestKey, parseValue } from '../base/config.ts'
+import { type ConfigTable, nearestKey, parseValue, usableOf } from '../base/config.ts'
+import { clientMetricsKeys } from '../metadata/client-metrics.ts'
 import type { EffectiveConfig } from '../metadata/effective-config.ts'
+import { groupKeys } from '../metadata/group-config.ts'
 import { RESOURCE } from '../metadata/image.ts'
 import { tieredTopics } from '../metadata/tiered-topics.ts'
 import { REMOTE_METADATA_TOPIC } from '../metadata/topic-names.ts'
@@ -8,6 +10,11 @@ import { problemOfSegmentList, problemOfTiering } from './tiering-rules.ts'
 
 /** The maximum length of a config value, in characters. */
 const MAX_VALUE_LENGTH = 32_767
+
+const OTHER_TABLES: Readonly<Record<number, ConfigTable>> = {
+  [RESOURCE.GROUP]: groupKeys,
+  [RESOURCE.CLIENT_METRICS]: clientMetricsKeys,
+}
 
 /** Uses the tables of config definitions to build the controller's rules for validating and describing configs. */
 export function configRules(
@@ -36,6 +43,7 @@ export function configRules(
       }
       return type === RESOURCE.TOPIC ? checkTopic(tables.topic, values) : undefined
     },
+    inForce: (type, stored) => usableOf(OTHER_TABLES[type] ?? tableOf(type), stored),
     checkTiering(image, topic, overrides) {
       const values: Record<string, unknown> = { ...effective.topicValues(tables.topic, image, '') }
       for (const [name, raw] of overrides) {

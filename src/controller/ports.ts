@@ -34,6 +34,8 @@ export interface ConfigRules {
    * or undefined if they are valid.
    */
   check(resourceType: number, overrides: ReadonlyMap<string, string>): string | undefined
+  /** Leaves out the stored configs that have no effect, since only an older release knew their keys or took their values. */
+  inForce(resourceType: number, stored: ReadonlyMap<string, string>): [string, string][]
   /** Validates a topic's configs for tiered storage, which also depend on its present configs and on the brokers'. */
   checkTiering(image: MetadataImage, topic: string, overrides: ReadonlyMap<string, string>): string | undefined
   /**

@@ -10,7 +10,7 @@ import {
 } from '../base/config.ts'
 import { LOCK_OUTS, mayBeSecret, problemOfBrokerValues, withoutListener } from './broker-values.ts'
 import { clientMetricsKeys, problemOfClientMetrics } from './client-metrics.ts'
-import { groupKeys, problemOfGroupConfig } from './group-config.ts'
+import { type GroupConfigs, groupConfigsOf, groupKeys, problemOfGroupConfig } from './group-config.ts'
 import { type MetadataImage, RESOURCE } from './image.ts'
 import { STORE_NOTE } from './tiered-topics.ts'
 
@@ -80,6 +80,7 @@ export class EffectiveConfig {
    */
   readonly #topicDefaults = new WeakMap<ConfigTable, { overrides: Overrides; values: object }>()
   #broker: { overrides: Overrides; values: Readonly<Record<string, unknown>> } | undefined
+  readonly #groups = new WeakMap<object, { broker: object; configs: GroupConfigs }>()
   #known: ConfigTable | undefined
 
   constructor(nodeId: number, statics: StaticConfig) {
@@ -131,6 +132,27 @@ export class EffectiveConfig {
       this.#broker = { overrides, values }
     }
     return this.#broker.values
+  }
+
+  groupConfigs(image: MetadataImage, group: string): GroupConfigs {
+    const [own, broker] = [image.configs.of(RESOURCE.GROUP, group), this.brokerValues(image)]
+    let known = this.#groups.get(own)
+    if (known?.broker !== broker) {
+      known = { broker, configs: groupConfigsOf(own, broker) }
+      this.#groups.set(own, known)
+    }
+    return known.configs
+  }
+
+  /** Returns the value that a broker key has with the prefix of a listener, or undefined if it is not set that way. */
+  listenerValue(image: MetadataImage, listener: string, name: string): unknown {
+    const { own, defaults } = this.#overrides(image)
+    for (const source of [own, defaults, this.#static.ofListeners]) {
+      const text = source?.get(`listener.name.${listener.toLowerCase()}.${name}`)
+      const parsed = text === undefined ? undefined : parseValue(this.#static.brokerTable, name, text)
+      if (parsed?.ok) return parsed.value
+    }
+    return undefined
   }
 
   /**
@@ -265,8 +287,7 @@ export class EffectiveConfig {
   /** Describes the configs of a group, which need not exist. */
   describeGroup(image: MetadataImage, group: string): ConfigEntry[] {
     const own = image.configs.of(RESOURCE.GROUP, group)
-    const values: Record<string, unknown> = defaultsFromSynonyms(groupKeys, this.#allValues(image))
-    apply(groupKeys, own, values)
+    const values: Record<string, unknown> = groupConfigsOf(own, this.#allValues(image)).values
     return shown(groupKeys, own).map(([name, key]) => {
       const brokerKeys = synonymsOf(key)
       const [primary] = brokerKeys

@@ -3,6 +3,7 @@ import {
   type ConfigOf,
   type ConfigTable,
   configTable,
+  defaultsFromSynonyms,
   enumeration,
   int,
   list,
@@ -218,20 +219,30 @@ export type GroupSetting = {
   [Name in GroupKey]: ConfigOf<typeof groupKeys>[Name] extends number ? Name : never
 }[GroupKey]
 
+export interface GroupConfigs {
+  readonly values: ConfigOf<typeof groupKeys>
+  /** The keys for which the group has a value of its own. */
+  readonly own: ReadonlySet<string>
+}
+
 /**
- * Returns the value of a config for a group. A value that was set for the group is clamped to this broker's minimum and
- * maximum, which may have changed since the value was set.
+ * Returns the configs of a group. A value that was set for the group is clamped to this broker's minimum and maximum,
+ * which may have changed since the value was set.
  */
-export function groupSetting(
-  name: GroupSetting,
+export function groupConfigsOf(
   overrides: ReadonlyMap<string, string>,
   broker: Readonly<Record<string, unknown>>,
-): number {
-  const raw = overrides.get(name)
-  const parsed = raw === undefined ? undefined : parseValue(groupKeys, name, raw)
-  if (!parsed?.ok) return Number(broker[`group.${name}`])
-  const [least = 0, most = Number.POSITIVE_INFINITY] = boundsOf(name, broker)
-  return Math.min(Math.max(Number(parsed.value), least), most)
+): GroupConfigs {
+  const values: Record<string, unknown> = { ...defaultsFromSynonyms(groupKeys, broker) }
+  const own = new Set<string>()
+  for (const [name, raw] of overrides) {
+    const parsed = Object.hasOwn(groupKeys, name) ? parseValue(groupKeys, name, raw) : undefined
+    if (!parsed?.ok) continue
+    const [least = 0, most = Number.POSITIVE_INFINITY] = boundsOf(name, broker)
+    values[name] = typeof parsed.value === 'number' ? Math.min(Math.max(parsed.value, least), most) : parsed.value
+    own.add(name)
+  }
+  return { values: values as GroupConfigs['values'], own }
 }
 
 /**
@@ -244,17 +255,6 @@ export function durationMs(text: string): number | undefined {
 }
 
 const TAGS = 'streams.rack.aware.assignment.tags'
-
-/** Returns the value of a list config for a group: the value set for the group, or else the broker's value. */
-export function groupListSetting(
-  name: typeof TAGS,
-  overrides: ReadonlyMap<string, string>,
-  broker: Readonly<Record<string, unknown>>,
-): readonly string[] {
-  const raw = overrides.get(name)
-  const parsed = raw === undefined ? undefined : parseValue(groupKeys, name, raw)
-  return (parsed?.ok ? parsed.value : broker[`group.${name}`]) as readonly string[]
-}
 
 /**
  * Returns the minimum and maximum that the broker allows for a group config. Either may be undefined. For example,

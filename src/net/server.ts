@@ -20,8 +20,9 @@ import type { Timer } from '../base/time.ts'
 import { type AcceptRates, AcceptThrottle } from './accept-throttle.ts'
 import { RequestBudget, type RequestBudgets } from './budget.ts'
 import { ClientTurns } from './client-turns.ts'
-import { type NetConfig, parseOverrides } from './config.ts'
+import type { NetConfig } from './config.ts'
 import { Connection, type ConnectionOptions } from './connection.ts'
+import { type ConnectionLimits, connectionLimits } from './connection-limits.ts'
 import {
   formatHostPort,
   isWildcard,
@@ -143,7 +144,7 @@ export class NetServer {
   readonly #guests = new Set<Connection>()
   readonly #perAddress = new Map<string, number>()
   #config: NetConfig
-  #overrides: ReadonlyMap<string, number>
+  #limits: ConnectionLimits
   #listenings: Port[] = []
   readonly #closedPorts: Port[] = []
   #listeners: OpenListener[] = []
@@ -165,7 +166,7 @@ export class NetServer {
   constructor(options: NetServerOptions) {
     this.#options = options
     this.#config = options.config
-    this.#overrides = parseOverrides(options.config['max.connections.per.ip.overrides']) ?? new Map()
+    this.#limits = connectionLimits(options.config)
     const { memory, system } = options
     const budgets = memory?.budgets ?? processMemory()
     const queuedBytes = () =>
@@ -208,10 +209,10 @@ export class NetServer {
     return this.#listeners.find((listener) => listener.name === name)?.advertised
   }
 
-  /** Applies changed limits. Existing connections stay open. */
-  reconfigure(config: NetConfig): void {
+  /** Applies changed limits. Existing connections stay open. The limits of `other` admit a connection too. */
+  reconfigure(config: NetConfig, other: NetConfig = config): void {
     this.#config = config
-    this.#overrides = parseOverrides(config['max.connections.per.ip.overrides']) ?? new Map()
+    this.#limits = connectionLimits(config, other)
     this.#serveWaiting()
   }
 
@@ -391,7 +392,7 @@ export class NetServer {
    */
   #rejectAboveAddressLimit(socket: Socket): boolean {
     const { host } = socket.remote
-    const limit = this.#overrides.get(host) ?? this.#config['max.connections.per.ip']
+    const limit = this.#limits.ofAddress(host)
     const count = this.#perAddress.get(host) ?? 0
     if (count < limit) return false
     this.#warn(
@@ -425,7 +426,7 @@ export class NetServer {
   }
 
   get #hasRoom(): boolean {
-    return this.#serving && this.#connections.size - this.#guests.size < this.#config['max.connections']
+    return this.#serving && this.#connections.size - this.#guests.size < this.#limits.total
   }
 
   #warnOfWait({ remote }: Socket): void {

@@ -4,10 +4,10 @@ import { ClientTelemetry } from '../api/telemetry/client-telemetry.ts'
 import { assert } from '../base/assert.ts'
 import { SUPPORTED_FEATURES } from '../metadata/features.ts'
 import { RESOURCE, resourceKey } from '../metadata/image.ts'
-import type { MetadataLoader } from '../metadata/loader.ts'
+import type { MetadataLoader, MetadataPublisher } from '../metadata/loader.ts'
 import type { MetadataQuorum } from '../quorum/metadata-quorum.ts'
 import { ClientQuotas } from '../quota/client-quotas.ts'
-import { ConnectionRates } from '../quota/connection-rates.ts'
+import { ConnectionRates, MAX_RATE } from '../quota/connection-rates.ts'
 import { authorizerOf } from '../security/authorizer.ts'
 import { BrokerPart } from './broker/broker-part.ts'
 import { unreachableBrokers } from './broker/reach.ts'
@@ -75,14 +75,15 @@ export function createComponents(resources: NodeResources): NodeComponents {
   void quorum.caughtUp().then(() => {
     isCaughtUp = true
     // Count and log metadata changes only after the node has caught up. The records that it replays before that are
-    // old, and must not be reported as new events.
+    // old: they must not be reported as new events, and their configs may have been replaced long ago.
+    const applyConfigs = configFollower(resources)
     loader.subscribe((delta, image) => {
+      applyConfigs(delta, image)
       measurements.controller.count(delta)
       events.apply(delta, image)
     })
   })
 
-  const nodeName = String(live.values['node.id'])
   const client: ControllerClient = new ControllerClient(resources, watch, (key, body) => {
     assert(controller !== undefined, 'a node without the controller role leads the quorum')
     return controller.call(key, body)
@@ -114,11 +115,8 @@ export function createComponents(resources: NodeResources): NodeComponents {
   const connectionRates = connectionRatesOf(resources)
   scrubber.compare = broker && ((log, pace) => broker.replicas.compare(log, pace))
   broker?.server.limitAcceptRates(connectionRates)
-  loader.subscribe((delta, image) => {
-    if (resources.tls !== undefined && delta.configs.has(resourceKey(RESOURCE.BROKER, nodeName)))
-      resources.tls.apply(image.configs.of(RESOURCE.BROKER, nodeName), !isCaughtUp)
-    resources.tls?.brokersChanged()
-    if (!live.apply(delta, image)) return
+  live.onChange(() => {
+    logs.reconfigured()
     broker?.reconfigured()
     scrubber.reconfigured()
   })
@@ -144,12 +142,24 @@ export function createComponents(resources: NodeResources): NodeComponents {
   }
 }
 
-const connectionRatesOf = ({ system, setup, live, listeners, quorum }: NodeResources) =>
+/** Returns what passes the dynamic configs of each image on, beginning with the one at which the node has caught up. */
+function configFollower({ live, tls }: NodeResources): MetadataPublisher {
+  const own = resourceKey(RESOURCE.BROKER, String(live.values['node.id']))
+  let isStarting = true
+  return (delta, image) => {
+    const hasAssumed = isStarting && live.ownTexts.size > 0
+    live.apply(delta, image)
+    if (hasAssumed || delta.configs.has(own)) tls?.apply(live.ownTexts, isStarting)
+    tls?.brokersChanged()
+    isStarting = false
+  }
+}
+
+const connectionRatesOf = ({ system, live, listeners, quorum }: NodeResources) =>
   new ConnectionRates({
     clock: system.clock,
     config: live.values,
-    nodeId: live.values['node.id'],
-    ofListeners: setup.config.ofListeners,
+    limitOf: (listener) => live.effective.listenerValue(quorum.loader.image, listener, MAX_RATE) as number | undefined,
     protectedListener: listeners.clients.length > 1 ? listeners.interBroker : undefined,
     image: () => quorum.loader.image,
   })

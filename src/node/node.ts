@@ -15,7 +15,6 @@ import type { Volumes } from '../log/shared/space/volumes.ts'
 import { isWildcard } from '../net/listener.ts'
 import { NetServer, type OpenListener } from '../net/server.ts'
 import { storedTopicIds } from '../quorum/damage/stored-topic-ids.ts'
-import { ensureDirSupported } from '../quorum/directory-check.ts'
 import { MetadataQuorum } from '../quorum/metadata-quorum.ts'
 import { QuorumError } from '../quorum/quorum-error.ts'
 import { ANONYMOUS } from '../security/principal.ts'
@@ -27,6 +26,7 @@ import { withTestDefaults } from './config/defaults.ts'
 import { isBroker, isController, type NodeListeners, nodeListeners } from './config/listeners.ts'
 import { LiveConfig } from './config/live-config.ts'
 import type { NodeSetup } from './config/options.ts'
+import { checkAndReadConfigs } from './config/stored-values.ts'
 import { warnUnlessSuper } from './config/super-nodes.ts'
 import { tlsUses } from './config/tls-uses.ts'
 import { namesOtherControllers, topologyOf } from './config/topology.ts'
@@ -217,6 +217,8 @@ export class Node {
     const sasl = nodeSasl(this.#setup.config, this.#listeners, !this.hasOtherNodes)
     this.#sasl = sasl
     await warnOfKeySets(this.#system, sasl, this.#logger)
+    const metadataDir = metadataDirOf(this.#setup)
+    this.#live.assume(checkAndReadConfigs(this.#system.disk, metadataDir))
     this.#tls = await this.#openTls(this.#listeners)
     this.#connectors = nodeConnectors(this.#system, this.#listeners, {
       sasl,
@@ -227,8 +229,6 @@ export class Node {
       clusterId: () => this.clusterId,
     })
     this.#saslServer = saslServer(this.#system, sasl, () => this.#quorum?.loader.image, this.#logger)
-    const metadataDir = metadataDirOf(this.#setup)
-    ensureDirSupported(this.#system.disk, metadataDir)
     refuseUnusableDirs(this.#system, this.#setup)
     await this.#beforeLogsLoad(this.#listeners)
     const volumes = volumesOf(this.#system, this.#setup, this.memory, this.#logger)
@@ -275,7 +275,7 @@ export class Node {
     this.#controllerServer = new NetServer({
       system: this.#system,
       logger: this.#logger.child({}, 'odradek.net'),
-      config: this.#setup.config.values,
+      config: this.#live.values,
       listeners: controllers,
       hostName: hostname(),
       principal: ANONYMOUS,
@@ -292,7 +292,17 @@ export class Node {
       // request at a time would make the clients wait for each other.
       pipelined: (apiKey) => apiKey === API_KEY.ENVELOPE || apiKey === API_KEY.CREATE_TOPICS,
     })
+    this.#limitControllerPorts()
     await this.#controllerServer.open()
+  }
+
+  /**
+   * A dynamic limit that keeps the voters apart could never be changed again. So while this node knows no leader, the
+   * limits of its configuration admit a connection too.
+   */
+  #limitControllerPorts(): void {
+    const hasLeader = (this.#quorum?.answeringLeaderId ?? -1) >= 0
+    this.#controllerServer?.reconfigure(this.#live.values, hasLeader ? undefined : this.#setup.config.values)
   }
 
   /**
@@ -357,6 +367,8 @@ export class Node {
     this.#components = components
     const { quorum, controller, broker, disks } = components
     this.#controllerDispatch = controller?.dispatch
+    this.#live.onChange(() => this.#limitControllerPorts())
+    quorum.contact.onChange(() => this.#limitControllerPorts())
     this.#controllerServer?.serve()
     controller?.start()
     quorum.start()
@@ -505,7 +517,8 @@ export class Node {
     if (uses.length === 0) return undefined
     const { NodeTls } = await import('./tls.ts')
     const logger = this.#logger.child({}, 'odradek.net')
-    return new NodeTls({ system: this.#system, logger, given: new Map([...given, ...ofListeners]), uses })
+    const dynamic = this.#live.ownTexts
+    return new NodeTls({ system: this.#system, logger, given: new Map([...given, ...ofListeners]), dynamic, uses })
   }
 
   async #openLogs(volumes: Volumes): Promise<LogManager> {
@@ -517,6 +530,7 @@ export class Node {
       volumes,
       memory: this.memory,
       config: this.#live.values,
+      awaitsConfig: true,
       logger: this.#logger.child({}, 'odradek.log'),
       identity: {
         nodeId: this.nodeId,

@@ -19,7 +19,7 @@ import {
 import { type TlsConfig, tlsConfig } from '../security/tls/config.ts'
 import { subjectOf } from '../security/tls/distinguished-name.ts'
 import { type PrincipalRules, parsePrincipalRules } from '../security/tls/principal-rules.ts'
-import { checksHostName, tlsContext, tlsSettings } from '../security/tls/settings.ts'
+import { checksHostName, problemOfHostNameCheck, tlsContext, tlsSettings } from '../security/tls/settings.ts'
 import {
   firstToExpire,
   isTrustedBy,
@@ -41,6 +41,7 @@ const HANDSHAKE_MS = 30_000
 const DISTRUST = 'the trust store does not trust the certificate in the key store, so nodes would refuse each other'
 
 type Texts = ReadonlyMap<string, string>
+const NO_TEXTS: Texts = new Map()
 
 /** The TLS settings, key store and trust store that are currently loaded for one listener. */
 interface Loaded {
@@ -64,6 +65,8 @@ export interface NodeTlsOptions {
   readonly logger: Logger
   /** The static settings, which come from the configuration file, environment variables and command-line flags. */
   readonly given: Texts
+  /** The dynamic configs of this node, as far as its own disk has them. */
+  readonly dynamic?: Texts
   readonly uses: readonly TlsUse[]
 }
 
@@ -90,26 +93,39 @@ export class NodeTls {
   readonly #refusals = new Map<string, string>()
   /** The listeners that had no peers when their stores were last judged. */
   readonly #alone = new Set<TlsUse>()
-  #dynamic: Texts = new Map()
+  #dynamic: Texts
   readonly #scheduler: Scheduler
 
   /** Loads the key stores and trust stores of all TLS listeners. Throws a ConfigError if one cannot be used. */
   constructor(options: NodeTlsOptions) {
     this.#options = options
+    this.#dynamic = options.dynamic ?? NO_TEXTS
     this.#scheduler = new Scheduler(options.system.timers)
     this.#reader = new StoreReader(options.system.disk)
     for (const use of options.uses) {
-      const loaded = orConfigError(`Listener ${use.name}: `, () => {
-        const config = this.#settings(use, this.#dynamic)
-        this.#stamps.set(use.name, this.#reader.stamp(config))
-        return this.#load(use, config)
-      })
+      const loaded = orConfigError(`Listener ${use.name}: `, () => this.#loadFirst(use))
       this.#loaded.set(use.name, loaded)
       const problem = this.#problemOfUse(use, loaded)
       if (problem !== undefined) options.logger.warn(`listener ${use.name}: ${problem}`)
       this.#warnOfStores(use, loaded)
     }
     this.#scheduler.every(WATCH_MS, () => this.#reloadChanged())
+  }
+
+  /** The static stores stand in for dynamic ones that cannot be used, since the cluster may have newer configs. */
+  #loadFirst(use: TlsUse): Loaded {
+    let first: TlsConfigError | undefined
+    for (const dynamic of this.#dynamic.size > 0 ? [this.#dynamic, NO_TEXTS] : [NO_TEXTS]) {
+      try {
+        const config = this.#settings(use, dynamic)
+        this.#stamps.set(use.name, this.#reader.stamp(config))
+        return this.#load(use, config)
+      } catch (error) {
+        if (!(error instanceof TlsConfigError)) throw error
+        first ??= error
+      }
+    }
+    throw first
   }
 
   get certificates(): CertificateEvidence[] {
@@ -285,7 +301,7 @@ export class NodeTls {
     return tlsSettings(texts, prefixOf(use))
   }
 
-  #load({ listens }: TlsUse, config: TlsConfig): Loaded {
+  #load({ listens, isBetweenNodes }: TlsUse, config: TlsConfig): Loaded {
     const stores = this.#reader.read(config)
     return {
       config,
@@ -294,7 +310,7 @@ export class NodeTls {
       rules: parsePrincipalRules(config['ssl.principal.mapping.rules']),
       client: usableContext(config, stores, 'client'),
       server: listens ? usableContext(config, stores, 'server') : undefined,
-      checksHostName: checksHostName(config),
+      checksHostName: !isBetweenNodes && problemOfHostNameCheck(config) ? true : checksHostName(config),
       checkClient: peerCheck(stores.trusted, 'client'),
       checkServer: peerCheck(stores.trusted, 'server'),
     }
@@ -306,6 +322,7 @@ export class NodeTls {
     if (!use.hasPeers?.()) this.#alone.add(use)
     const verifiesPeers = isBetweenNodes || config['ssl.client.auth'] !== 'none'
     const problems = [
+      problemOfHostNameCheck(config),
       problemOfKeyType(stores),
       problemAmongNodes(use, loaded),
       // Some OpenSSL versions load a weak certificate without an error, but peers may still refuse that certificate.

@@ -1,21 +1,20 @@
 import { canonicalAddress } from '../base/ip-address.ts'
 import { RecentValues } from '../base/metrics.ts'
 import type { Clock } from '../base/time.ts'
-import { type MetadataImage, RESOURCE } from '../metadata/image.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import { MapFollower } from '../metadata/map-follower.ts'
 import { AddressLimits } from './address-limits.ts'
 import { type QuotaConfig, UNLIMITED_RATE, windowsOf } from './config.ts'
 import { MeterTable, RateMeter, type Windows } from './meters.ts'
 
-const MAX_RATE = 'max.connection.creation.rate'
+export const MAX_RATE = 'max.connection.creation.rate'
 
 export interface ConnectionRatesOptions {
   readonly clock: Clock
-  readonly nodeId: number
   /** The broker's current config, including dynamic changes. */
   readonly config: QuotaConfig
-  /** The static settings whose keys begin with `listener.name.`, with their unparsed values. */
-  readonly ofListeners: ReadonlyMap<string, string>
+  /** Returns the rate that is set for one listener. */
+  limitOf(listener: string): number | undefined
   /**
    * The name of the inter-broker listener, which is exempt from the broker-wide connection rate limit. If the broker
    * has only one listener, no listener is exempt.
@@ -67,12 +66,12 @@ export class ConnectionRates {
    * wait before it serves this connection and later connections.
    */
   delayMs(listener: string): number {
-    const { clock, config, protectedListener } = this.#options
+    const { clock, config, protectedListener, limitOf } = this.#options
     const nowMs = clock.monotonicMs()
     const { accepted } = this.#of(listener)
     const delayMs = Math.max(
       listener === protectedListener ? 0 : this.#count(this.broker, config[MAX_RATE], nowMs),
-      this.#count(accepted, this.#limitOfListener(listener), nowMs),
+      this.#count(accepted, limitOf(listener) ?? UNLIMITED_RATE, nowMs),
     )
     if (delayMs > 0) accepted.throttleTimes.record(delayMs, nowMs)
     return delayMs
@@ -91,13 +90,5 @@ export class ConnectionRates {
       this.listeners.set(listener, meters)
     }
     return meters
-  }
-
-  #limitOfListener(listener: string): number {
-    const { image, nodeId, ofListeners } = this.#options
-    const key = `listener.name.${listener.toLowerCase()}.${MAX_RATE}`
-    const dynamic = (name: string) => image().configs.of(RESOURCE.BROKER, name).get(key)
-    const limit = Number.parseInt(dynamic(String(nodeId)) ?? dynamic('') ?? ofListeners.get(key) ?? '', 10)
-    return limit >= 0 ? limit : UNLIMITED_RATE
   }
 }

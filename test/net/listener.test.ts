@@ -1,6 +1,7 @@
 import t from 'tap'
 import { defaultsOf } from '../../src/base/config.ts'
 import { netConfig, parseOverrides } from '../../src/net/config.ts'
+import { connectionLimits } from '../../src/net/connection-limits.ts'
 import { formatHostPort, parseListeners } from '../../src/net/listener.ts'
 
 const map = defaultsOf(netConfig)['listener.security.protocol.map']
@@ -91,4 +92,13 @@ t.test('max.connections.per.ip.overrides can contain IPv6 addresses', async (t) 
 t.test('IPv6 addresses are printed in brackets', async (t) => {
   t.equal(formatHostPort({ host: '::1', port: 1 }), '[::1]:1')
   t.equal(formatHostPort({ host: 'h', port: 1 }), 'h:1')
+})
+
+t.test('an override matches its IPv6 address in any spelling', async (t) => {
+  const { ofAddress } = connectionLimits({
+    ...defaultsOf(netConfig),
+    'max.connections.per.ip': 1,
+    'max.connections.per.ip.overrides': '0:0:0:0:0:0:0:1:5,FE80::0A:6,::ffff:10.0.0.1:7',
+  })
+  t.same(['::1', 'fe80::a', '10.0.0.1', '::2'].map(ofAddress), [5, 6, 7, 1])
 })

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import https from 'node:https'
 import net from 'node:net'
 import { buffer } from 'node:stream/consumers'
@@ -12,12 +12,14 @@ import { type Logger, silentLogger } from '../../src/base/logger.ts'
 import type { Handshake } from '../../src/base/network.ts'
 import { createSystem } from '../../src/base/system/create-system.ts'
 import { Connector } from '../../src/net/connector.ts'
+import { resolveConfig } from '../../src/node/config/config.ts'
 import { setUp } from '../../src/node/config/options.ts'
 import { clientSecurity } from '../../src/node/connectors.ts'
 import { Node } from '../../src/node/node.ts'
 import { clientTls, NodeTls } from '../../src/node/tls.ts'
 import type { KeyAndCertificate } from '../../src/security/tls/local-ca.ts'
 import { ManualTime } from '../../src/testing/manual-time.ts'
+import { runCommand } from '../entry/cli/command.ts'
 import { testCa, unusualCertificate } from '../security/tls/certificates.ts'
 
 type Texts = Record<string, string>
@@ -45,9 +47,15 @@ async function secureNode(t: Test, config: Texts = {}) {
     'ssl.truststore.location': ca.trustStore,
     ...config,
   }
-  const node = new Node(system, setUp({ flags, dataDir: `${dir}/data` }), logger, (error) => t.error(error))
-  await node.start()
-  const address = node.listeners[0]!.advertised
+  const setup = setUp({ flags, dataDir: `${dir}/data` })
+  const address = { host: '', port: 0 }
+  const start = async () => {
+    const node = new Node(system, setup, logger, (error) => t.error(error))
+    await node.start()
+    Object.assign(address, node.listeners[0]!.advertised)
+    return node
+  }
+  const node = await start()
   const connect = async (properties: Texts = {}) => {
     const all = { 'security.protocol': 'SSL', 'ssl.truststore.location': ca.trustStore, ...properties }
     return new Connector(system, await clientSecurity(system, all)).connect(address, { clientId: 'test' })
@@ -70,7 +78,7 @@ async function secureNode(t: Test, config: Texts = {}) {
     socket.destroy()
     return seen
   }
-  return { node, ca, dir, address, connect, logged, shown }
+  return { node, setup, start, ca, dir, address, connect, logged, shown }
 }
 
 const serialIn = (path: string) => new X509Certificate(readFileSync(path)).serialNumber
@@ -287,3 +295,56 @@ t.test(
     await listening.close()
   },
 )
+
+t.test('a start takes the key store that was set dynamically, and the static one only in its absence', async (t) => {
+  const { node, start, ca, dir, connect, shown } = await secureNode(t)
+  const configs = [{ name: 'listener.name.ssl.ssl.keystore.location', value: ca.keyStore('next.pem') }]
+  const peer = await connect()
+  const resources = [{ resourceType: 4, resourceName: '1', configs }]
+  await peer.send(API_KEY.ALTER_CONFIGS, { resources, validateOnly: false })
+  peer.close()
+  await node.stop()
+  for (const [gone, kept] of [
+    ['node.pem', 'next.pem'],
+    ['next.pem', 'node.pem'],
+  ] as const) {
+    ca.keyStore(kept)
+    rmSync(`${dir}/${gone}`)
+    const again = await start()
+    t.equal((await shown()).serial, serialIn(`${dir}/${kept}`))
+    await again.stop()
+  }
+  rmSync(`${dir}/node.pem`)
+  await t.rejects(start(), { message: /next\.pem/ })
+})
+
+t.test('an invalid check of host names gets only a warning on a listener that nodes do not connect to', async (t) => {
+  const key = 'ssl.endpoint.identification.algorithm'
+  const { node, dir, logged, shown } = await secureNode(t, { [key]: 'none' })
+  t.ok(await logged(/identification.algorithm=none: expected https, or nothing/))
+  t.equal((await shown()).serial, serialIn(`${dir}/node.pem`))
+  await node.stop()
+  const tlsFor = (isBetweenNodes: boolean) =>
+    new NodeTls({
+      system,
+      logger: silentLogger,
+      given: new Map([[key, '""']]),
+      uses: [{ name: 'SSL', listens: false, isBetweenNodes, namesClients: true }],
+    })
+  t.throws(() => tlsFor(true), { message: /expected https/ })
+  const unused = tlsFor(false)
+  t.ok(unused.client('SSL')!.checksHostName)
+  unused.close()
+})
+
+t.test("a listener's own principal builder is named at the start, and to doctor", async (t) => {
+  const key = 'listener.name.ssl.principal.builder.class'
+  const listeners = 'SSL://127.0.0.1:0,PLAINTEXT://127.0.0.1:0'
+  const { node, setup } = await secureNode(t, { listeners, [key]: 'com.example.Names' })
+  t.match(setup.config.warnings, [/principal\.builder\.class has no effect here.*other principals/])
+  const doctor = await runCommand(['doctor', '--cluster-only', '-b', `127.0.0.1:${node.listeners[1]!.advertised.port}`])
+  t.match(doctor, { code: 0, stdout: /principal\.builder\.class has no effect here/ })
+  await node.stop()
+  const usual = 'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder'
+  t.same(resolveConfig({ file: { [key]: usual } }).warnings, [])
+})

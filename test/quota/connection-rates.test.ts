@@ -12,9 +12,9 @@ import { memoryServer, type RawClient, replyTo, smallRequest } from '../net/harn
 /** Opens twelve connections at the same time, and sends a request on each of them. */
 async function twelveClients(options: Partial<ConnectionRatesOptions>) {
   const made = await memoryServer({ dispatch: (request) => replyTo(request) })
-  const defaults = { clock: made.time, nodeId: 1, config: defaultsOf(quotaConfig), image: () => EMPTY_IMAGE }
+  const defaults = { clock: made.time, config: defaultsOf(quotaConfig), image: () => EMPTY_IMAGE }
   made.server.limitAcceptRates(
-    new ConnectionRates({ ...defaults, ofListeners: new Map(), protectedListener: undefined, ...options }),
+    new ConnectionRates({ ...defaults, limitOf: () => undefined, protectedListener: undefined, ...options }),
   )
   const clients: RawClient[] = []
   while (clients.length < 12) clients.push(await made.connect())
@@ -25,9 +25,7 @@ async function twelveClients(options: Partial<ConnectionRatesOptions>) {
 
 t.test('connections above the rate limit of the broker or listener wait, and are served in order', async (t) => {
   const config = { ...defaultsOf(quotaConfig), 'max.connection.creation.rate': 1 }
-  const ofListeners = new Map([['listener.name.plaintext.max.connection.creation.rate', '1']])
-  const configs = { ...EMPTY_IMAGE.configs, of: (_: number, name: string) => (name === '1' ? ofListeners : new Map()) }
-  for (const options of [{ config }, { ofListeners }, { image: () => ({ ...EMPTY_IMAGE, configs }) }]) {
+  for (const options of [{ config }, { limitOf: () => 1 }]) {
     const { time, served } = await twelveClients(options)
     for (const count of [10, 11, 12]) {
       t.equal(served(), count)

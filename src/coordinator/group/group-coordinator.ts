@@ -5,7 +5,6 @@ import type { Random } from '../../base/random.ts'
 import type { Clock, Timers } from '../../base/time.ts'
 import type { Breakpoints } from '../../clients/breakpoints.ts'
 import type { Shortcuts } from '../../clients/shortcuts.ts'
-import { groupSetting } from '../../metadata/group-config.ts'
 import { MemoryBudget } from '../runtime/memory-budget.ts'
 import type { CoordinatorLog, Leadership } from '../runtime/ports.ts'
 import { CoordinatorRuntime } from '../runtime/runtime.ts'
@@ -271,7 +270,7 @@ function environmentOf(
     assignors,
     counters: { consumerRebalances: 0, shareRebalances: 0, streamsRebalances: 0, topicCreations: 0 },
     largeSearches: new LargeSearches(),
-    setting: (groupId, name) => groupSetting(name, topics.configsOfGroup(groupId), config),
+    setting: (groupId, name) => topics.configsOfGroup(groupId).values[name],
     nowMs: () => clock.wallMs(),
     uuid: () => javaUuid(random),
     memberId: () => uuidFromRandom(random.bytes(16)),

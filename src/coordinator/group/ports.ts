@@ -1,4 +1,5 @@
 import type { ClientConnection } from '../../base/request.ts'
+import type { GroupConfigs } from '../../metadata/group-config.ts'
 
 /** Looks up topics and group configs in the newest cluster metadata that this node has. */
 export interface TopicDirectory {
@@ -21,8 +22,7 @@ export interface TopicDirectory {
   revision(): number
   /** Returns the offset in the metadata log up to which this node has applied the metadata. */
   offset(): number
-  /** Returns the configs that are set for a group. */
-  configsOfGroup(groupId: string): ReadonlyMap<string, string>
+  configsOfGroup(groupId: string): GroupConfigs
 }
 
 export type MemberConnection = Pick<ClientConnection, 'isOpen' | 'isEndedByClient' | 'whenClosed' | 'library'>

@@ -5,6 +5,7 @@ import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
 import type { Scheduler } from '../../base/scheduling/scheduler.ts'
 import { Slices } from '../../base/scheduling/slices.ts'
 import { SLICE_MS } from '../../base/scheduling/turn-times.ts'
+import type { Timer } from '../../base/time.ts'
 import { listed } from '../../base/words.ts'
 import { call, type DiskWork, type DiskWorker } from '../files/disk-work.ts'
 import type { Log } from '../log.ts'
@@ -68,6 +69,7 @@ export class LogCleaner {
    */
   #backlogBytes = 0
   #keysBytes = 0
+  #wait: { readonly tasks: Scheduler; readonly timer: Timer; readonly sinceMs: number } | undefined
   readonly #passes = new OrderedTasks<'all'>()
 
   constructor(options: LogCleanerOptions) {
@@ -79,11 +81,27 @@ export class LogCleaner {
     const { config } = this.#options
     const initialDelayMs = config['log.initial.task.delay.ms']
     tasks.everyAsync(config['log.retention.check.interval.ms'], () => this.#removeOldSegments(false), initialDelayMs)
+    this.#backOff(tasks)
+  }
+
+  /** Ends the present wait at the time that a changed log.cleaner.backoff.ms gives. */
+  reconfigured(): void {
+    if (this.#wait === undefined) return
+    const { timer, tasks, sinceMs } = this.#wait
+    timer.cancel()
+    this.#backOff(tasks, sinceMs)
+  }
+
+  #backOff(tasks: Scheduler, sinceMs?: number): void {
+    const { config, environment } = this.#options
+    const nowMs = environment.clock.monotonicMs()
+    const leftMs = config['log.cleaner.backoff.ms'] - (nowMs - (sinceMs ?? nowMs))
     const compact = async (): Promise<void> => {
-      const hasCompacted = config['log.cleaner.enable'] && (await this.compactDirtiest())
-      tasks.after(hasCompacted ? 0 : config['log.cleaner.backoff.ms'], compact)
+      this.#wait = undefined
+      if (config['log.cleaner.enable'] && (await this.compactDirtiest())) tasks.after(0, compact)
+      else this.#backOff(tasks)
     }
-    tasks.after(config['log.cleaner.backoff.ms'], compact)
+    this.#wait = { tasks, sinceMs: sinceMs ?? nowMs, timer: tasks.after(Math.max(0, Math.ceil(leftMs)), compact) }
   }
 
   /** Applies retention to all logs now, deleting old segments without waiting for the next periodic check. */
@@ -203,7 +221,9 @@ export class LogCleaner {
           this.#keysBytes = bytes
         },
         loadFactor: config['log.cleaner.io.buffer.load.factor'],
-        maxBytesPerSecond: config['log.cleaner.io.max.bytes.per.second'],
+        get maxBytesPerSecond() {
+          return config['log.cleaner.io.max.bytes.per.second']
+        },
         backlogBytes: () => this.#backlogBytes + Math.max(0, bytesFrom(log, plan.to) - untouchedBytes),
       })
     } catch (error) {

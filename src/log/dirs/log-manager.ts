@@ -44,6 +44,8 @@ export interface LogManagerOptions {
    * at runtime.
    */
   config: LogConfig & Readonly<Record<string, unknown>>
+  /** If true, the dynamic configs in `config` may be outdated until the first call of `reconfigured`. */
+  awaitsConfig?: boolean
   logger: Logger
   /**
    * The node id and cluster id. If this option is given, an existing meta.properties file is checked against these ids,
@@ -59,6 +61,8 @@ export interface LogManagerOptions {
 const TOPIC_ID_CHECKPOINT_MS = 5000
 const SET_ASIDE_CHECK_MS = 5000
 const OWN_SEGMENTS_CHECK_MS = 60_000
+/** Producers that may have expired are kept up to this fill level of their memory, where they displace no others. */
+const DOUBTFUL_PRODUCERS_LEVEL = 1 / 4
 const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5000
 
 /**
@@ -88,6 +92,8 @@ export class LogManager {
   readonly topicIds: TopicIdRepair
   readonly strays: StrayLogs
   #defaults: TopicConfig | undefined
+  /** True while the cluster may have a longer producer.id.expiration.ms than this node knows. */
+  #keepsProducers: boolean
   #closing: { flushed: number } | undefined
   readonly #removals: RemovalCheckpoints
 
@@ -114,6 +120,7 @@ export class LogManager {
 
   private constructor(options: LogManagerOptions) {
     this.#options = options
+    this.#keepsProducers = options.awaitsConfig ?? false
     const { system, memory, volumes } = options
     // An operator needs to know each log that has lost records.
     this.#lines = new GatheredLines(
@@ -183,7 +190,10 @@ export class LogManager {
       dirs: this.#dirs,
       strays: this.strays,
       topicIds: this.topicIds,
-      optionsOf: (dir) => ({ ...this.#logOptions(dir), ...this.#startConfig() }),
+      optionsOf: (dir) => {
+        if (this.environment.producerMemory.level > DOUBTFUL_PRODUCERS_LEVEL) this.#stopKeepingProducers()
+        return { ...this.#logOptions(dir), ...this.#startConfig() }
+      },
       retire: (log, kind) => this.#retire(log, kind),
     })
   }
@@ -270,7 +280,7 @@ export class LogManager {
     return {
       environment: this.environment,
       dir,
-      producerIdExpirationMs: this.#options.config['producer.id.expiration.ms'],
+      producerIdExpirationMs: this.#producerExpirationMs,
       remote: () => this.remote,
       onFailure: (log: Log, error: DiskError) => this.failDir(log.dir, error),
       onWrite: (log: Log) => this.#replaced.noteWrite(log),
@@ -484,9 +494,26 @@ export class LogManager {
   #expireProducers(): void {
     const nowMs = this.environment.clock.wallMs()
     for (const { producers } of this.#table.every()) {
-      producers.expirationMs = this.#options.config['producer.id.expiration.ms']
+      producers.expirationMs = this.#producerExpirationMs
       producers.removeExpired(nowMs)
     }
+  }
+
+  get #producerExpirationMs(): number {
+    return this.#keepsProducers ? Number.POSITIVE_INFINITY : this.#options.config['producer.id.expiration.ms']
+  }
+
+  #stopKeepingProducers(): void {
+    if (!this.#keepsProducers) return
+    this.#keepsProducers = false
+    this.#expireProducers()
+  }
+
+  /** Applies the dynamic configs that are not read at each use. */
+  reconfigured(): void {
+    this.#stopKeepingProducers()
+    for (const { producers } of this.#table.every()) producers.expirationMs = this.#producerExpirationMs
+    this.cleaner.reconfigured()
   }
 
   // The following methods close all logs when the broker stops.

@@ -51,6 +51,7 @@ import { ClientReferral } from './client-referral.ts'
 import { defaultCodecThreads } from './codec-thread-count.ts'
 import { CoordinatorElections } from './coordinator-elections.ts'
 import { coordinatorLog } from './coordinator-log.ts'
+import { CoordinatorPartitions } from './coordinator-partitions.ts'
 import { createDiagnostics } from './diagnostics.ts'
 import { DirectoryAssignments } from './directory-assignments.ts'
 import { awaitsElection, logEndsOf } from './log-ends.ts'
@@ -108,6 +109,7 @@ export class BrokerPart {
   readonly #resources: NodeResources
   readonly #client: ControllerClient
   readonly #api: Dispatcher
+  readonly #partitionCounts: CoordinatorPartitions
   readonly #replacement: ReplacementWatch
   #portChecks: PortChecks | undefined
   /** The client that sends transaction requests, such as WriteTxnMarkers, to other brokers. */
@@ -136,7 +138,9 @@ export class BrokerPart {
     this.replicas = this.#replicaManager()
     const { replicas } = this
     const scale = () => resources.memory.scaleOf('sessions')
+    this.#partitionCounts = new CoordinatorPartitions(services.image, resources.logger)
     this.shares = new SharePart({
+      partitionCounts: this.#partitionCounts,
       services,
       scale,
       replicas,
@@ -288,6 +292,7 @@ export class BrokerPart {
 
   /** Applies metadata, unless another process has taken this broker's id: its partitions are not ours to lead. */
   #publish(delta: MetadataDelta, image: MetadataImage): void {
+    this.#partitionCounts.apply(image)
     this.replicas.topicsDeleted(delta.topics.deleted.values())
     const registered = image.cluster.brokers.get(this.nodeId)
     if (registered === undefined || registered.epoch <= this.lifecycle.epoch) this.publisher.publish(delta, image)
@@ -589,7 +594,7 @@ export class BrokerPart {
       breakpoints: live.values['odradek.breakpoints'],
       config: live.values,
       log: coordinatorLog(this.replicas, GROUP_METADATA_TOPIC),
-      topics: topicDirectory(image),
+      topics: topicDirectory(image, live.effective),
       limitBytes: () => this.#resources.memory.limitOf('groups'),
       inheritableBytes: () => this.#resources.memory.inheritableOf('groups'),
       shares: this.shares.ports,
@@ -597,7 +602,7 @@ export class BrokerPart {
       timers,
       random: system.random,
       logger: logger.child({}, 'odradek.group'),
-      partitionCount: () => image().topics.byName.get(GROUP_METADATA_TOPIC)?.partitions.size,
+      partitionCount: () => this.#partitionCounts.countOf(GROUP_METADATA_TOPIC),
     })
   }
 
@@ -618,7 +623,7 @@ export class BrokerPart {
       clock,
       timers,
       logger: logger.child({}, 'odradek.transaction'),
-      partitionCount: () => image().topics.byName.get(TRANSACTION_STATE_TOPIC)?.partitions.size,
+      partitionCount: () => this.#partitionCounts.countOf(TRANSACTION_STATE_TOPIC),
       transactionVersion: () => image().features.levels.get(FEATURE.TRANSACTION_VERSION) ?? 0,
     })
   }

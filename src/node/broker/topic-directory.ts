@@ -1,9 +1,10 @@
 import type { TopicDirectory } from '../../coordinator/group/group-coordinator.ts'
 import { topicHash } from '../../coordinator/group/metadata-hash.ts'
-import { type MetadataImage, RESOURCE, type TopicImage } from '../../metadata/image.ts'
+import type { EffectiveConfig } from '../../metadata/effective-config.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 
 /** Returns the object through which the group coordinator looks up topics in the current metadata image. */
-export function topicDirectory(image: () => MetadataImage): TopicDirectory {
+export function topicDirectory(image: () => MetadataImage, configs: EffectiveConfig): TopicDirectory {
   // The topics and brokers as of the last check. A new metadata image reuses the objects that have not changed, so
   // comparing with `===` detects a change.
   let seen: Partial<Pick<MetadataImage, 'topics' | 'cluster'>> = {}
@@ -24,7 +25,7 @@ export function topicDirectory(image: () => MetadataImage): TopicDirectory {
     partitionCountOf: (name) => image().topics.byName.get(name)?.partitions.size ?? 0,
     names: () => image().topics.byName.keys(),
     offset: () => image().offset,
-    configsOfGroup: (groupId) => image().configs.of(RESOURCE.GROUP, groupId),
+    configsOfGroup: (groupId) => configs.groupConfigs(image(), groupId),
     revision,
     hashOf(name) {
       revision()

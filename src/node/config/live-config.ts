@@ -10,7 +10,7 @@ import { acceptedKeys } from './accepted-keys.ts'
 import { type BrokerConfig, brokerConfig, type ResolvedConfig } from './config.ts'
 import { withDefaultsFor } from './defaults.ts'
 import { refersToProvider, withHiddenValues } from './providers.ts'
-import { overridesWithoutEffect, settingWarnings } from './setting-warnings.ts'
+import { invalidValues, overridesWithoutEffect, settingWarnings } from './setting-warnings.ts'
 
 const NOTHING: ReadonlyMap<string, string> = new Map()
 
@@ -30,6 +30,9 @@ export class LiveConfig {
   readonly #logger: Logger
   readonly #warned = new Map<string, ReadonlyMap<string, string>>()
   readonly #warnedOverrides = new Set<string>()
+  readonly #listeners: (() => void)[] = []
+  #ownTexts = NOTHING
+  #isCurrent = false
 
   constructor({ values, given, ofListeners, provided }: ResolvedConfig, logger: Logger) {
     const nodeId = values['node.id']
@@ -51,23 +54,47 @@ export class LiveConfig {
   readonly topicValue = <Name extends keyof TopicConfig>(image: MetadataImage, topic: string, name: Name) =>
     this.effective.topicValue(topicConfig, image, topic, name)
 
-  /** Applies the dynamic broker configs of a new metadata image. Returns whether a value changed. */
-  apply(delta: MetadataDelta, image: MetadataImage): boolean {
+  /** This node's own dynamic configs as text, from which TLS takes the keys of each listener. */
+  get ownTexts(): ReadonlyMap<string, string> {
+    return this.#ownTexts
+  }
+
+  /** Takes the dynamic configs that the node's own disk has, until `apply` brings the current ones. */
+  assume(image: MetadataImage): void {
+    this.#take(image)
+  }
+
+  /** Adds a listener that `apply` calls at its first call, and later if a value has changed. */
+  onChange(listener: () => void): void {
+    this.#listeners.push(listener)
+  }
+
+  /** Applies the dynamic broker configs of a metadata image, once the node has caught up. */
+  apply(delta: MetadataDelta, image: MetadataImage): void {
     this.#warnOfOverrides(delta, image)
-    const touched = this.#resources.filter((resource) => delta.configs.has(resource))
-    if (touched.length === 0) return false
+    const isFirst = !this.#isCurrent
+    this.#isCurrent = true
+    const touched = this.#resources.filter((resource) => isFirst || delta.configs.has(resource))
+    if (touched.length === 0) return
     for (const resource of touched) this.#warn(resource, image.configs.resources.get(resource) ?? NOTHING)
     for (const reason of this.effective.ignoredLockOuts(image))
       this.#logger.warn(`a dynamic config is ignored: ${reason}`)
+    const changed = this.#take(image)
+    for (const name of changed) this.#logger.info(`configuration key ${name} changed`)
+    if (isFirst || changed.length > 0) for (const listener of this.#listeners) listener()
+  }
+
+  /** Returns the keys whose values have changed. */
+  #take(image: MetadataImage): string[] {
+    this.#ownTexts = image.configs.of(RESOURCE.BROKER, String(this.values['node.id']))
     const live = this.values as Record<string, unknown>
     const wanted = this.effective.brokerValues(image)
     const text = (name: string, value: unknown) => brokerConfig[name as keyof BrokerConfig].format(value as never)
-    const changed = Object.keys(wanted).filter((name) => text(name, wanted[name]) !== text(name, live[name]))
-    for (const name of changed) {
-      live[name] = wanted[name]
-      this.#logger.info(`configuration key ${name} changed`)
-    }
-    return changed.length > 0
+    const changed = Object.keys(wanted).filter(
+      (name) => wanted[name] !== live[name] && text(name, wanted[name]) !== text(name, live[name]),
+    )
+    for (const name of changed) live[name] = wanted[name]
+    return changed
   }
 
   /**
@@ -78,10 +105,11 @@ export class LiveConfig {
     for (const resource of delta.configs) {
       const { type, name } = resourceOf(resource)
       const { kind, table } = OVERRIDABLE[type] ?? {}
-      for (const key of overridesWithoutEffect(table ?? {}, image.configs.of(type, name))) {
+      if (table === undefined) continue
+      for (const [key, reason] of overridesWithoutEffect(table, image.configs.of(type, name))) {
         if (this.#warnedOverrides.has(key)) continue
         this.#warnedOverrides.add(key)
-        this.#logger.warn(`the setting ${key} of ${kind} ${name} has no effect here`)
+        this.#logger.warn(`the setting ${key} of ${kind} ${name} has no effect here${reason}`)
       }
     }
   }
@@ -96,6 +124,8 @@ export class LiveConfig {
       [...settings].filter(([name, value]) => before?.get(name) !== value && !name.startsWith(STORE_NOTE)),
     )
     for (const warning of settingWarnings(brokerConfig, changed)) this.#logger.warn(warning)
+    for (const error of invalidValues(brokerConfig, changed).values())
+      this.#logger.warn(`a dynamic config is ignored: ${error}`)
     for (const [name, value] of changed)
       if (refersToProvider(value, this.values['config.providers']))
         this.#logger.warn(

@@ -1,6 +1,7 @@
 import { type ConfigKey, type ConfigTable, nearestKey, parseValue, synonymOf } from '../../base/config.ts'
 import { topicConfig } from '../../log/topic-config.ts'
 import { parseOverrides } from '../../net/config.ts'
+import { securityConfig } from '../../security/config.ts'
 import { acceptedKeys, isRemovedKey } from './accepted-keys.ts'
 import { keyOfVariable } from './config-sources.ts'
 import { isProviderSetting } from './providers.ts'
@@ -85,23 +86,47 @@ function isIgnoredForListener(name: string, value: string, keyOf: (name: string)
 const isKnownForListener = (name: string, keyOf: (name: string) => ConfigKey | undefined): boolean =>
   [LISTENER_PREFIX, OF_LISTENER].some((prefix) => keyOf(name.replace(prefix, '')) !== undefined)
 
+const BUILDER = 'principal.builder.class'
+
 const ISSUER_TRUST_STORE =
   "the option ssl.truststore has no effect here. Name the file of the token issuer's CA in the variable NODE_EXTRA_CA_CERTS"
 
 const hasIssuerTrustStore = (name: string, value: string): boolean =>
   name.endsWith('sasl.jaas.config') && /OAuthBearerLoginModule.*\sssl\.truststore\./s.test(value)
 
+export const OTHER_BUILDER =
+  "has no effect here, so the listener's clients may get other principals than your ACLs name. For certificates, use ssl.principal.mapping.rules"
+
+/** On a listener with SASL, such a setting ends the start. */
+export const namesOtherBuilder = (name: string, value: string): boolean =>
+  LISTENER_PREFIX.test(name) &&
+  name.endsWith(`.${BUILDER}`) &&
+  !isDefault(securityConfig[BUILDER] as ConfigKey, BUILDER, value)
+
 function valueWarnings(name: string, value: string): string[] {
   if (name === 'max.connections.per.ip.overrides') return hostNameWarnings(name, value)
+  if (namesOtherBuilder(name, value)) return [`${name} ${OTHER_BUILDER}`]
   return hasIssuerTrustStore(name, value) ? [`${name}: ${ISSUER_TRUST_STORE}`] : []
 }
 
-/** Given the config overrides of a topic or group, returns the keys that Odradek accepts but ignores. */
-export const overridesWithoutEffect = (table: ConfigTable, overrides: ReadonlyMap<string, string>): string[] =>
-  [...overrides].flatMap(([name, value]) => {
+/** Returns the error for each value that its key does not accept. An older release may have stored it. */
+export const invalidValues = (table: ConfigTable, settings: ReadonlyMap<string, string>): Map<string, string> =>
+  new Map(
+    [...settings].flatMap(([name, value]) => {
+      const parsed = ownKey(table, name) && parseValue(table, name, value)
+      return parsed?.ok === false ? [[name, parsed.error]] : []
+    }),
+  )
+
+/** Given the config overrides of a topic or group, returns the keys that Odradek ignores, with the end of a warning. */
+export function overridesWithoutEffect(table: ConfigTable, overrides: ReadonlyMap<string, string>): [string, string][] {
+  const errors = invalidValues(table, overrides)
+  return [...overrides].flatMap(([name, value]): [string, string][] => {
     const key = ownKey(table, name)
-    return key?.inert && !isDefault(key, name, value) ? name : []
+    if (errors.has(name)) return [[name, `, so its default applies (${errors.get(name)})`]]
+    return key === undefined || (key.inert && !isDefault(key, name, value)) ? [[name, '']] : []
   })
+}
 
 /**
  * Returns the warning for an unknown config key. A key that may belong to a plug-in or another program gets a warning

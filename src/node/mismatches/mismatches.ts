@@ -4,6 +4,7 @@ import type { Mismatch, SetupEvidence } from '../../../protocol/observations.ts'
 import { RESOURCE } from '../../metadata/image.ts'
 import { securityProtocolOf, usesSasl } from '../../net/listener.ts'
 import { isBroker, isController } from '../config/listeners.ts'
+import { namesOtherBuilder, OTHER_BUILDER } from '../config/setting-warnings.ts'
 import type { NodeResources } from '../node-resources.ts'
 import { metadataDirOf } from '../storage/data-dirs.ts'
 import { otherMetadataDir } from '../storage/other-metadata-dir.ts'
@@ -48,7 +49,7 @@ export class Mismatches {
       isStopping: this.#resources.isStopping(),
       autoJoins: live.values['controller.quorum.auto.join.enable'],
       staticVoters: quorum.kraftVersion === 0 ? quorum.voters.map(({ id }) => id) : [],
-      mismatches: [...this.#find(), ...standby, ...(tls?.mismatches ?? [])],
+      mismatches: [...this.#find(), ...standby, ...ignoredBuilders(this.#resources), ...(tls?.mismatches ?? [])],
     }
   }
 
@@ -92,6 +93,17 @@ function scramAmongVoters({ setup: { config }, listeners, quorum }: NodeResource
     },
   ]
 }
+
+/** The start warns of these with the other settings. */
+const ignoredBuilders = ({ setup }: NodeResources): Mismatch[] =>
+  [...setup.config.ofListeners]
+    .filter(([name, value]) => namesOtherBuilder(name, value))
+    .map(([name]) => ({
+      kind: 'setting-overruled',
+      isUnsafe: false,
+      summary: `${name} ${OTHER_BUILDER}.`,
+      advice: 'Check the ACLs, and remove the key.',
+    }))
 
 function unusedMetadataLog({ system, setup, quorum }: NodeResources): Mismatch[] {
   const dir = metadataDirOf(setup)

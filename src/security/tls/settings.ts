@@ -42,14 +42,20 @@ export function tlsContext(config: TlsConfig, { identities, trusted }: Stores, s
   }
 }
 
+const HOST_NAME_CHECK = 'ssl.endpoint.identification.algorithm'
+
+export const problemOfHostNameCheck = (config: TlsConfig): string | undefined =>
+  /^(https|ldaps|)$/i.test(config[HOST_NAME_CHECK])
+    ? undefined
+    : `${HOST_NAME_CHECK}=${config[HOST_NAME_CHECK]}: expected https, or nothing`
+
 /**
  * Returns whether a client must check that the server's certificate matches its host name.
  *
  * @throws TlsConfigError if ssl.endpoint.identification.algorithm is invalid
  */
 export function checksHostName(config: TlsConfig): boolean {
-  const key = 'ssl.endpoint.identification.algorithm'
-  if (!/^(https|ldaps|)$/i.test(config[key]))
-    throw new TlsConfigError(`${key}=${config[key]}: expected https, or nothing`)
-  return config[key] !== ''
+  const problem = problemOfHostNameCheck(config)
+  if (problem !== undefined) throw new TlsConfigError(problem)
+  return config[HOST_NAME_CHECK] !== ''
 }

@@ -1,4 +1,6 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { usableOf } from '../../base/config.ts'
+import { topicConfig } from '../../log/topic-config.ts'
 import { type MetadataImage, RESOURCE, type TopicImage } from '../../metadata/image.ts'
 import type { BrokerPart } from '../../node/broker/broker-part.ts'
 import type { TopicToCreate } from '../../node/config/config-sources.ts'
@@ -113,5 +115,5 @@ export const creationOf = ({ name, partitions }: TopicImage, { configs }: Metada
   name,
   partitions: partitions.size,
   replicationFactor: partitions.get(0)!.replicas.length,
-  configs: Object.fromEntries(configs.of(RESOURCE.TOPIC, name)),
+  configs: Object.fromEntries(usableOf(topicConfig, configs.of(RESOURCE.TOPIC, name))),
 })

@@ -33,6 +33,7 @@ import type { GroupRecord } from '../../../src/coordinator/group/records.ts'
 import type { CommitResult } from '../../../src/coordinator/group/requests/transactions.ts'
 import type { SharePorts } from '../../../src/coordinator/group/share/ports.ts'
 import type { EndMarker } from '../../../src/coordinator/runtime/ports.ts'
+import { groupConfigsOf } from '../../../src/metadata/group-config.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { MemoryLog } from '../memory-log.ts'
@@ -97,8 +98,9 @@ export class Harness {
       const [topicId, name, partitions] = JSON.parse(key)
       return topicHash(topicId, name, new Array(partitions).fill([]))
     })
+    const values = { ...defaultsOf(groupConfig), 'offsets.topic.num.partitions': 1, ...config }
     this.coordinator = new GroupCoordinator({
-      config: { ...defaultsOf(groupConfig), 'offsets.topic.num.partitions': 1, ...config },
+      config: values,
       log,
       shares: NO_SHARE_STATE,
       shortcuts: () => true,
@@ -115,7 +117,7 @@ export class Harness {
         },
         revision: () => this.#revision,
         offset: () => this.#revision,
-        configsOfGroup: () => this.groupConfigs,
+        configsOfGroup: () => groupConfigsOf(this.groupConfigs, values),
       },
       clock: time,
       timers: time,

@@ -11,7 +11,7 @@ export function heartbeatIntervalMs(
 ): number {
   const name = `${type}.heartbeat.interval.ms` as const
   const intervalMs = env.setting(groupId, name)
-  if (env.shortcuts(`group.${name}`, library) || env.topics.configsOfGroup(groupId).has(name)) return intervalMs
+  if (env.shortcuts(`group.${name}`, library) || env.topics.configsOfGroup(groupId).own.has(name)) return intervalMs
   const usualMs = Math.min(groupConfig[`group.${name}`].default!, env.config[`group.${type}.max.heartbeat.interval.ms`])
   // The short interval has let the user choose a session that the usual one would outlast.
   const sessionMs = env.setting(groupId, `${type}.session.timeout.ms`)

@@ -1,4 +1,3 @@
-import { groupListSetting } from '../../../metadata/group-config.ts'
 import { type GroupEnvironment, NOTHING } from '../environment.ts'
 import type { GroupShard } from '../group-shard.ts'
 import { samePartitions } from '../modern/partitions.ts'
@@ -22,8 +21,8 @@ const delayed = (cause: string): Status => ({
  * Returns the names of the client tags that every member is expected to set. They are meant for rack-aware task
  * assignment, but Odradek's assignor does not use them.
  */
-export const requiredTags = ({ topics, config }: GroupEnvironment, groupId: string): readonly string[] =>
-  groupListSetting('streams.rack.aware.assignment.tags', topics.configsOfGroup(groupId), config)
+export const requiredTags = ({ topics }: GroupEnvironment, groupId: string): readonly string[] =>
+  topics.configsOfGroup(groupId).values['streams.rack.aware.assignment.tags']
 
 /**
  * Returns the assignor's configs as the key-value pairs that are stored in the group's record. A change to any of them

@@ -153,9 +153,12 @@ export class BatchReader {
 
   async #rest(): Promise<void> {
     const { slices } = this.#pace
-    const owedMs = this.#rate.owedMs()
-    await (owedMs > 0 ? slices.pause(owedMs) : slices.rest())
-    this.ensureUnchanged()
+    let delayMs = this.#rate.delayMs()
+    do {
+      await (delayMs > 0 ? slices.pause(delayMs) : slices.rest())
+      this.ensureUnchanged()
+      delayMs = this.#rate.delayMs()
+    } while (delayMs > 0)
   }
 }
 

@@ -10,6 +10,7 @@ import type { ReplicaManager } from '../../../replica/replica-manager.ts'
 import { SharePartitions } from '../../../replica/share/share-partitions.ts'
 import type { BrokerClient } from '../broker-client.ts'
 import { coordinatorLog } from '../coordinator-log.ts'
+import type { CoordinatorPartitions } from '../coordinator-partitions.ts'
 import { deadLetterTopics } from './dead-letter-topics.ts'
 import { endOffsets } from './end-offsets.ts'
 import { Retries } from './retries.ts'
@@ -24,6 +25,7 @@ const PRUNE_TIMEOUT_MS = 30_000
 
 export interface SharePartOptions {
   readonly services: Services
+  readonly partitionCounts: CoordinatorPartitions
   readonly replicas: ReplicaManager
   /**
    * Sends the share groups' requests to other brokers. This client has its own connections, because these requests may
@@ -55,7 +57,7 @@ export class SharePart {
   readonly #client: BrokerClient
   readonly #retries: Retries
 
-  constructor({ services, replicas, client, time, scale }: SharePartOptions) {
+  constructor({ services, replicas, client, time, scale, partitionCounts }: SharePartOptions) {
     const { nodeId, config, image, clock, timers } = services
     const logger = services.logger.child({}, 'odradek.share')
     const retries = new Retries(timers)
@@ -67,7 +69,7 @@ export class SharePart {
       clock,
       timers,
       logger,
-      partitionCount: () => image().topics.byName.get(SHARE_STATE_TOPIC)?.partitions.size,
+      partitionCount: () => partitionCounts.countOf(SHARE_STATE_TOPIC),
       hasPartition: ({ topicId, partition }) => image().topics.byId.get(topicId)?.partitions.has(partition) === true,
       committedEnd: (partition) => replicas.partition(SHARE_STATE_TOPIC, partition)?.highWatermark ?? 0,
       deleteRecords: (partition, offset) =>
