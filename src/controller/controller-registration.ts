@@ -31,14 +31,15 @@ export function registerController(
 export function unregisterController(
   { features, cluster }: MetadataImage,
   controllerId: number,
-  activeId: number,
+  voterIds: readonly number[],
 ): Decision<typeof UnregisterControllerResponse.Input> {
   const refused = (errorCode: ErrorCode, errorMessage: string) => ({
     records: [],
     response: { throttleTimeMs: 0, errorCode, errorMessage },
   })
-  if (controllerId === activeId)
-    return refused(ErrorCode.INVALID_REQUEST, `controller ${controllerId} is the active controller`)
+  // An upgrade must not pass a voter that may return with an older release (KAFKA-20865).
+  if (voterIds.includes(controllerId))
+    return refused(ErrorCode.INVALID_REQUEST, `controller ${controllerId} is a voter: remove it from the quorum first`)
   const needed = METADATA_VERSION.CONTROLLER_UNREGISTRATION
   if (features.metadataVersion < needed)
     return refused(ErrorCode.UNSUPPORTED_VERSION, `unregistering a controller requires metadata.version ${needed}`)

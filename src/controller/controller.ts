@@ -321,7 +321,9 @@ export class Controller {
   }
 
   unregisterController(controllerId: number): Promise<Input<typeof UnregisterControllerResponse>> {
-    return this.#decisions.run(() => unregisterController(this.image, controllerId, this.#options.nodeId))
+    const { nodeId, voterIds = () => [] } = this.#options
+    // A leader that removes itself stays active until that is committed.
+    return this.#decisions.run(() => unregisterController(this.image, controllerId, [nodeId, ...voterIds()]))
   }
 
   /**

@@ -17,8 +17,8 @@ const connection = { listener: 'CONTROLLER', remote: { host: '127.0.0.1', port: 
  * Returns a controller's request handlers for a test, which calls them with encoded requests. `image` is the cluster
  * metadata with which the controller starts.
  */
-export function controllerApi(image: MetadataImage, { active = true } = {}) {
-  const controller = controllerOver(new ImmediateLog(), { image })
+export function controllerApi(image: MetadataImage, { active = true, voterIds = [1] } = {}) {
+  const controller = controllerOver(new ImmediateLog(), { image, voterIds: () => voterIds })
   const services = {
     logger: silentLogger,
     isActiveController: () => active,
