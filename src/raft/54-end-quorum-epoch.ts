@@ -52,6 +52,8 @@ function scheduleElection(quorum: QuorumState, body: EndQuorumEpochRequest, part
     const { place, candidates } = successorPlace(quorum, partition)
     const delayMs = successionDelayMs(place, candidates, quorum.config.electionBackoffMaxMs)
     quorum.role.fetchAtMs = quorum.nowMs + delayMs
+    // A successor needs the pre-votes of the followers that come after it.
+    quorum.role.hasFetched = false
   }
   return ErrorCode.NONE
 }

@@ -20,7 +20,7 @@ export class Follower implements RoleState {
   fetchAtMs: number
   /**
    * True after a successful fetch in this epoch. Such a fetch shows that the leader is alive, so this node refuses
-   * pre-votes (KIP-996).
+   * pre-votes (KIP-996), until the leader resigns.
    */
   hasFetched = false
   /** The time at which this node next checks whether its entry in the voter set must be added or updated. */

@@ -270,3 +270,17 @@ t.test("a request in the voter's own name, from a second leader or for no partit
   for (const apiKey of [53, 54]) t.hasStrict(request(sim, node, apiKey, { topics: [] }), invalid)
   t.hasStrict(node.raft.leadership, { role: 'follower', epoch: 3, leaderId: 2 })
 })
+
+t.test('a follower grants pre-votes once its leader has resigned', async (t) => {
+  const sim = Simulation.of(5, { count: 5, kraftVersion: 0 })
+  sim.settle()
+  const leader = sim.leader!
+  const [follower, successor] = sim.nodes.filter((node) => node !== leader) as [TestNode, TestNode]
+  const { epoch } = leader.raft.leadership
+  const asked = { id: successor.id, epoch, last: { epoch, offset: 99 }, preVote: true }
+  sim.isolate(follower.id)
+  t.match(votes(sim, follower, asked), { voteGranted: false })
+  request(sim, follower, 54, end(leader.id, epoch, [successor.id, follower.id]))
+  t.equal(follower.raft.leadership.role, 'follower')
+  t.match(votes(sim, follower, asked), { voteGranted: true })
+})
