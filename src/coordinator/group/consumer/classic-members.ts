@@ -179,7 +179,19 @@ export function heartbeatAsClassic(shard: GroupShard, group: ConsumerGroup, send
   const member = findSender(group, sender)
   if (typeof member === 'number') return member
   renewSession(shard, group.groupId, member)
-  return canTakeStep(group, member) ? demandJoin(shard, group.groupId, member) : ErrorCode.NONE
+  const mustJoin = canTakeStep(group, member) || isAssignmentDue(shard, group)
+  return mustJoin ? demandJoin(shard, group.groupId, member) : ErrorCode.NONE
+}
+
+/**
+ * Returns whether a JoinGroup would compute a new target assignment, and no member of the consumer protocol is there to
+ * do so by a heartbeat.
+ */
+function isAssignmentDue({ env }: GroupShard, group: ConsumerGroup): boolean {
+  if (group.index.classicMembers < group.members.size) return false
+  const change = new GroupChange(env, group)
+  if (!change.needsAssignment && change.hash() === change.header.metadataHash) return false
+  return !change.isTooEarlyToAssign(env.setting(group.groupId, 'consumer.assignment.interval.ms'))
 }
 
 /**

@@ -27,7 +27,7 @@ import { maybeSearchTopics } from './regex.ts'
 import { awaitRevocation, deadlines, releaseInstanceId, removeMembers, renewSession } from './sessions.ts'
 import { checkSubscription, updateMember } from './subscribe.ts'
 import { maybeAssign } from './target.ts'
-import { unstoredGroup, upgrade } from './upgrade.ts'
+import { rebalanceIfUnsettled, unstoredGroup, upgrade } from './upgrade.ts'
 
 /**
  * A validated heartbeat request, which always has a member id. Fields that are unchanged since the last heartbeat are
@@ -66,6 +66,8 @@ export function heartbeatConsumerGroup(shard: GroupShard, command: HeartbeatComm
   const refusal = checkSubscription(change, before.metadata, metadata)
   if (refusal) return refused(refusal)
   const hasNewSubscription = updateMember(change, memberId, metadata, isJoining ? joined : undefined)
+  const classic = shard.classic(groupId)
+  if (classic && classic.members.size > 0) rebalanceIfUnsettled(change, classic)
   maybeSearchTopics(shard, change, command.mayDescribe)
   maybeAssign(change)
   reconcile(change, memberId, { owned, hasNewSubscription })
@@ -73,7 +75,7 @@ export function heartbeatConsumerGroup(shard: GroupShard, command: HeartbeatComm
   const member = change.member(memberId)
   renewSession(shard, groupId, member)
   if (member.current !== before.current) awaitRevocation(shard, groupId, member)
-  if (shard.classic(groupId)) adoptClassicMembers(shard, change)
+  if (classic) adoptClassicMembers(shard, change)
   // A "full" heartbeat has all optional fields set, and is always answered with the member's assignment. Clients send a
   // full heartbeat after an error, when they may have missed an earlier response.
   const isFull = command.rebalanceTimeoutMs !== -1 && hasSubscription(command) && owned !== null

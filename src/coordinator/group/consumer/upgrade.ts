@@ -3,6 +3,7 @@ import { Timeline } from '../../runtime/timeline.ts'
 import type { ClassicGroup } from '../classic/group.ts'
 import type { ClassicMember } from '../classic/member.ts'
 import type { GroupEnvironment } from '../environment.ts'
+import { existingTopics } from '../metadata-hash.ts'
 import { MEMBER_STATE } from '../modern/group-types.ts'
 import { fromList, NO_PARTITIONS, withEpoch, withoutEpochs } from '../modern/partitions.ts'
 import { type Refusal, refusal } from '../modern/refusal.ts'
@@ -49,6 +50,25 @@ export function upgrade(env: GroupEnvironment, classic: ClassicGroup): GroupChan
   for (const { memberId, current } of members) creation.setCurrent(memberId, current)
   for (const record of creation.records) if (record.type === 'consumer') group.replay(record)
   return new GroupChange(env, group, creation.records)
+}
+
+/**
+ * Starts a rebalance of a group that was just converted, unless its classic assignment was final and complete. A static
+ * member that restarts with the same subscription starts none by itself.
+ */
+export function rebalanceIfUnsettled(change: GroupChange, classic: ClassicGroup): void {
+  if (change.needsAssignment || (classic.state === 'Stable' && ownsAllPartitions(change))) return
+  change.rebalance('the assignment of the classic group was not final')
+}
+
+function ownsAllPartitions({ env: { topics }, group: { index } }: GroupChange): boolean {
+  return [...existingTopics(topics, index.topicLists.all())].every((name) => {
+    const topicId = topics.topicIdOf(name)!
+    for (let partition = topics.partitionCountOf(name) - 1; partition >= 0; partition--) {
+      if (!index.isOwned(topicId, partition)) return false
+    }
+    return true
+  })
 }
 
 /**
