@@ -1,6 +1,7 @@
 import { DecodeError } from '../../../protocol/errors.ts'
 import { decodeTransactionRecord, encodeTransactionRecord } from '../../../protocol/transaction/index.ts'
-import type { TransactionLogValue } from '../../../protocol/transaction/transaction-log.ts'
+import { TransactionLogValue } from '../../../protocol/transaction/transaction-log.ts'
+import type { Logger } from '../../base/logger.ts'
 import type { RecordCodec } from '../runtime/ports.ts'
 import { PartitionSet } from './partition-set.ts'
 import type { ClientTransactionVersion, TopicPartition } from './ports.ts'
@@ -33,7 +34,15 @@ const NONE = -1
  * Returns the codec for the records of `__transaction_state`. `transactionVersion` returns the finalized level of the
  * feature transaction.version.
  */
-export function transactionRecordCodec(transactionVersion: () => number): RecordCodec<TransactionRecord> {
+export function transactionRecordCodec(
+  transactionVersion: () => number,
+  logger?: Pick<Logger, 'warn'>,
+): RecordCodec<TransactionRecord> {
+  const skippedVersions = new Set<number>()
+  const skip = (version: number): undefined => {
+    if (!skippedVersions.has(version)) logger?.warn('skipping transaction records of a newer version', { version })
+    skippedVersions.add(version)
+  }
   return {
     encode: ({ transactionalId, transaction }) => {
       const version = transactionVersion() >= TAGGED_FIELDS_SINCE ? 1 : 0
@@ -44,8 +53,10 @@ export function transactionRecordCodec(transactionVersion: () => number): Record
         value: transaction && storedValueOf(transaction, version),
       })
     },
-    /** Decodes a record. Throws a DecodeError if the record is damaged, or if its value version is too new. */
+    /** Throws a DecodeError for a damaged record. One of a newer version may be left over from an aborted upgrade. */
     decode: (key, value) => {
+      const version = value !== null && value.length >= 2 ? value.readInt16BE() : 0
+      if (version > TransactionLogValue.newest) return skip(version)
       const record = decodeTransactionRecord(key, value)
       if (record === undefined) return undefined
       const { transactionalId } = record.key

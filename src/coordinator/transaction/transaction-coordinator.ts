@@ -86,7 +86,7 @@ export class TransactionCoordinator implements TransactionRequests {
     this.budget = budget
     this.#runtime = new CoordinatorRuntime({
       log,
-      codec: transactionRecordCodec(options.transactionVersion),
+      codec: transactionRecordCodec(options.transactionVersion, logger),
       createState: (context) => new TransactionShard(context, { config, nowMs, markers, overdue, budget }),
       clock,
       timers,

@@ -82,9 +82,15 @@ t.test(
     damaged[16] = 9
     t.throws(() => codec.decode(key, damaged), DecodeError)
     t.throws(() => codec.decode(key, damaged.subarray(0, 10)), DecodeError)
-    t.throws(() => codec.decode(key, Buffer.from('0002', 'hex')), DecodeError)
   },
 )
+
+t.test('a record of a newer version is skipped, with one warning for that version', async (t) => {
+  const warnings: unknown[] = []
+  const warning = transactionRecordCodec(() => 2, { warn: (_message, fields) => void warnings.push(fields) })
+  for (let i = 0; i < 2; i++) t.equal(warning.decode(key, Buffer.from('0002', 'hex')), undefined)
+  t.same(warnings, [{ version: 2 }])
+})
 
 t.test('a producer id that a number cannot hold is refused instead of being rounded to another', async (t) => {
   const value = Buffer.from(RECORDED[0]![0], 'hex')
