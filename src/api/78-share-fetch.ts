@@ -21,7 +21,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { TOO_MANY_SHARE_PARTITIONS } from '../../protocol/share/limits.ts'
 import { idOf, type PartitionId, SESSION_EPOCH } from '../../protocol/share/state.ts'
 import { giveBack } from '../base/slabs.ts'
-import type { SharedRecords, ShareSession } from '../replica/share/share-partitions.ts'
+import type { Failure, SessionPartition, SharedRecords, ShareSession } from '../replica/share/share-partitions.ts'
 import { distinct } from './distinct.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
@@ -83,6 +83,13 @@ const resultOf = ({ topicId, partition }: PartitionId, { failure, records, acqui
   acquiredRecords,
 })
 
+/** Apache Kafka's session remembers the name of a topic, and so reports its deletion as that of a name. */
+function inSession(id: SessionPartition, refusal: Failure | undefined): Failure | undefined {
+  const isUnknown = refusal?.errorCode === ErrorCode.UNKNOWN_TOPIC_ID
+  id.wasKnown ||= !isUnknown
+  return isUnknown && id.wasKnown ? { ...refusal, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION } : refusal
+}
+
 /**
  * Does the fetching for a ShareFetch request: updates the share session's list of partitions, and acquires records from
  * them for the consumer. Returns undefined if the session would have too many partitions.
@@ -103,7 +110,7 @@ async function fetchAll(
   const all = partitions.sessions.update(session, asked, forgotten, (id) => refusalOf(id) === undefined)
   if (all === undefined) return undefined
   if (request.isRenewAck) return []
-  const refused = all.map((id) => refusalOf(id))
+  const refused = all.map((id) => inSession(id, refusalOf(id)))
   const readable = request.maxRecords > 0 && request.maxBytes > 0 ? all.filter((_, place) => !refused[place]) : []
   const quotaBytes = usage?.maxFetchBytes ?? Number.POSITIVE_INFINITY
   const shared = await partitions.fetch(session, readable, {

@@ -6,6 +6,8 @@ import { TestBroker } from './harness.ts'
 import { shareCommands } from './share-commands.ts'
 import { GROUP, SMALL_STATE, setGroupConfigs } from './share-harness.ts'
 
+// Each reset raises the group epoch (KAFKA-20910). Apache Kafka 4.4.0 lacks that fix, so after the recording each
+// accepted `alter-offsets` got its ShareGroupMetadata record, and the epochs behind it were raised.
 t.test('the responses and stored records of share groups match those recorded from Apache Kafka', (t) =>
   compareTranscripts(t, 'share-group-transcripts', shareCommands(), {
     'group.share.assignment.interval.ms': 0,

@@ -303,3 +303,92 @@ t.test(
     t.match(await cluster.waitForGroup(GROUP), { members: [{ memberId: 'a' }] })
   },
 )
+
+function reset(test: TestBroker, startOffset: number) {
+  const topics = [{ topicName: TOPIC, partitions: [{ partitionIndex: 0, startOffset }] }]
+  return test.send(API_KEY.ALTER_SHARE_GROUP_OFFSETS, 0, { groupId: GROUP, topics })
+}
+
+t.test('a former member cannot undo the second of two resets', async (t) => {
+  const { test, consumer, write } = await setUp(t)
+  await write(10)
+  const former = await consumer('a')
+  const silent = former.at(await test.connect())
+  await former.leave()
+  await reset(test, 6)
+  t.equal(await silent.fetch(), '6-9x1')
+  await reset(test, 0)
+  t.equal(await silent.acknowledge('6-9:1'), 'NOT_LEADER_OR_FOLLOWER')
+  t.equal(await (await consumer('b')).fetch(), '0-9x1')
+})
+
+t.test('a repeated initialization leaves the progress of a share partition alone', async (t) => {
+  const test = await TestBroker.start(t, { config: SMALL_STATE })
+  const topicId = await test.createTopic(TOPIC)
+  await test.send(API_KEY.FIND_COORDINATOR, 6, { keyType: 2, coordinatorKeys: [`${GROUP}:${topicId}:0`] })
+  const of = <T>(fields: T) => ({ groupId: GROUP, topics: [{ topicId, partitions: [{ partition: 0, ...fields }] }] })
+  const initialize = (startOffset: number) =>
+    test.send(API_KEY.INITIALIZE_SHARE_GROUP_STATE, 0, of({ stateEpoch: 3, startOffset }))
+  const stateBatches = [{ firstOffset: 7, lastOffset: 8, deliveryState: 2, deliveryCount: 1 }]
+  const read = async () =>
+    (await test.send(API_KEY.READ_SHARE_GROUP_STATE, 0, of({ leaderEpoch: 0 }))).results[0]!.partitions[0]
+  await initialize(-1)
+  await test.send(
+    API_KEY.WRITE_SHARE_GROUP_STATE,
+    0,
+    of({ stateEpoch: 3, leaderEpoch: 0, startOffset: 5, stateBatches }),
+  )
+  for (const startOffset of [-1, 5]) {
+    await initialize(startOffset)
+    t.match(await read(), { startOffset: 5, stateBatches })
+  }
+  await initialize(2)
+  t.match(await read(), { startOffset: 2, stateBatches: [] }, 'Apache Kafka 4.4 resets within an epoch')
+})
+
+for (const start of [0, 15]) {
+  t.test(`a deleted group starts anew at ${start}, although a former member keeps its connection`, async (t) => {
+    const { test, consumer, write } = await setUp(t)
+    await write(10)
+    const frozen = await consumer('a')
+    await frozen.fetch()
+    await frozen.acknowledge('0-9:1')
+    await frozen.heartbeat(-1)
+    t.match(await test.send(API_KEY.DELETE_GROUPS, 2, { groupsNames: [GROUP] }), { results: [{ errorCode: 0 }] })
+    await write(10)
+    // The first join and the first reset both give the state the epoch that it had before.
+    if (start > 0) await reset(test, start)
+    const next = await consumer('b')
+    let fetched = await next.fetch()
+    if (fetched === 'NOT_LEADER_OR_FOLLOWER') fetched = await next.fetch()
+    t.equal(fetched, `${start}-19x1`)
+  })
+}
+
+t.test('a dead letter names the rejection, even at the last delivery', async (t) => {
+  const { broker, consumer, write } = await setUp(
+    t,
+    { ...EARLIEST, 'errors.deadletterqueue.topic.name': 'dlq.jobs', 'share.delivery.count.limit': '2' },
+    { 'errors.deadletterqueue.auto.create.topics.enable': true },
+  )
+  const a = await consumer('a')
+  await write(2)
+  await a.fetch()
+  await a.acknowledge('0-1:2')
+  t.equal(await a.fetch(), '0-1x2')
+  await a.acknowledge('0-1:3,2')
+  await broker.waitForNoLag(GROUP)
+  t.same(
+    (await broker.messages('dlq.jobs')).map(({ headers }) => String(headers['__dlq.errors.message'])),
+    ['Offset rejected by client.', 'Offset delivery count exceeded the threshold.'],
+  )
+})
+
+t.test('a share session reports a topic that was deleted by UNKNOWN_TOPIC_OR_PARTITION', async (t) => {
+  const { test, consumer } = await setUp(t)
+  const a = await consumer('a')
+  t.equal(await a.fetch(AT_ONCE), '')
+  await test.send(API_KEY.DELETE_TOPICS, 5, { topicNames: [TOPIC], timeoutMs: 10_000 })
+  t.equal(await a.fetch(AT_ONCE), 'UNKNOWN_TOPIC_OR_PARTITION')
+  t.equal(await a.at(await test.connect()).fetch(AT_ONCE), 'UNKNOWN_TOPIC_ID', 'a new session knows no name')
+})

@@ -43,6 +43,10 @@ export const OPERATIONS: Operations = {
     const old = shard.get(key)
     const problem = negative(key, { stateEpoch }) ?? fenced(old, { stateEpoch }) ?? unknown(shard, key)
     if (problem) return refused(problem)
+    // A repeated request must not erase later progress. Apache Kafka 4.4 resets to another offset in the same epoch.
+    const isRepeated =
+      old?.value.stateEpoch === stateEpoch && [NO_START_OFFSET, old.value.startOffset].includes(startOffset)
+    if (isRepeated) return { records: [], response: DONE }
     const nowMs = shard.env.nowMs()
     const record = snapshotRecord(key, {
       snapshotEpoch: old ? nextInt32(old.value.snapshotEpoch) : 0,

@@ -29,6 +29,7 @@ interface Source {
   readonly ended: object | undefined
 }
 
+type Range = StateBatch & { readonly isRejected?: boolean }
 type Content = Pick<RecordInput, 'key' | 'value'>
 const NO_CONTENT: Content = { key: null, value: null }
 
@@ -37,11 +38,7 @@ const NO_CONTENT: Content = { key: null, value: null }
  * each record identify the original record. If a write fails, the error is logged and the remaining offsets are
  * skipped.
  */
-export async function writeDeadLetters(
-  context: ShareContext,
-  source: Source,
-  ranges: readonly StateBatch[],
-): Promise<void> {
+export async function writeDeadLetters(context: ShareContext, source: Source, ranges: readonly Range[]): Promise<void> {
   const { deadLetters, counters, logger } = context
   const { groupId, partition } = source.key
   const topic = context.settingsOf(groupId).deadLetterTopic
@@ -63,20 +60,17 @@ export async function writeDeadLetters(
   }
 }
 
-async function* deadLetterBatches(
-  context: ShareContext,
-  source: Source,
-  ranges: readonly StateBatch[],
-  maxBytes: number,
-) {
+async function* deadLetterBatches(context: ShareContext, source: Source, ranges: readonly Range[], maxBytes: number) {
   const { groupId, partition } = source.key
   const { deliveryLimit, copiesDeadLetters } = context.settingsOf(groupId)
   const originals = copiesDeadLetters ? new Originals(context, source) : undefined
   let records: RecordInput[] = []
   let bytes = 0
-  for (const { firstOffset, lastOffset, deliveryCount } of ranges) {
+  for (const { firstOffset, lastOffset, deliveryCount, isRejected } of ranges) {
     const message =
-      deliveryCount < deliveryLimit ? 'Offset rejected by client.' : 'Offset delivery count exceeded the threshold.'
+      isRejected || deliveryCount < deliveryLimit
+        ? 'Offset rejected by client.'
+        : 'Offset delivery count exceeded the threshold.'
     for (let offset = firstOffset; offset <= lastOffset; offset++) {
       const fields = {
         topic: source.partition.topic,

@@ -24,6 +24,8 @@ export interface Run {
    */
   readonly deliveryState: number
   deliveryCount: number
+  /** Whether a member has rejected these records. The share coordinator does not store it. */
+  isRejected: boolean
   /**
    * The member that has acquired these records. It holds their lock until `lockedUntilMs` on the monotonic clock. Both
    * fields apply only while the records are acquired.
@@ -124,6 +126,7 @@ export class InFlightRecords {
       ...delivery,
       deliveryState,
       deliveryCount,
+      isRejected: false,
       owner: '',
       lockedUntilMs: 0,
       pending: undefined,

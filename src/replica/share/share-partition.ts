@@ -1,6 +1,12 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { STATE_RANGES, STATE_TOO_LARGE } from '../../../protocol/share/limits.ts'
-import { ACKNOWLEDGE_TYPE, DELIVERY_STATE, type ShareKey, type StateResult } from '../../../protocol/share/state.ts'
+import {
+  ACKNOWLEDGE_TYPE,
+  DELIVERY_STATE,
+  NO_START_OFFSET,
+  type ShareKey,
+  type StateResult,
+} from '../../../protocol/share/state.ts'
 import type { Timer } from '../../base/time.ts'
 import type { Partition } from '../partition.ts'
 import { type AcknowledgementBatch, byType, checkAcknowledgements, type Failure, failure } from './acknowledgements.ts'
@@ -58,6 +64,8 @@ export class SharePartition {
    */
   #records: InFlightRecords | undefined
   #stateEpoch = 0
+  /** The share coordinator's start offset is at least the confirmed one, and at most the one that was sent. */
+  readonly #storedStart = { confirmed: NO_START_OFFSET, sent: NO_START_OFFSET }
   #ended: Failure | undefined
   #lockTimer: { readonly dueMs: number; readonly timer: Timer } | undefined
   #isArchiving = false
@@ -112,6 +120,7 @@ export class SharePartition {
     const stored = await states.read(this.key, { leaderEpoch: this.#leaderEpoch })
     if (stored.errorCode !== ErrorCode.NONE) return this.#endLoading(failureOf(stored))
     this.#stateEpoch = stored.stateEpoch
+    Object.assign(this.#storedStart, { confirmed: stored.startOffset, sent: stored.startOffset })
     const { start } = this.#settings
     const startOffset =
       stored.startOffset < 0 ? await firstOffsetOf(replicas, this.partition, start) : stored.startOffset
@@ -143,17 +152,21 @@ export class SharePartition {
   }
 
   /**
-   * Asks the share coordinator whether the group's offsets have been reset, and if so stops serving this share
+   * Asks the share coordinator whether the group's offsets have been reset or deleted, and if so stops serving this share
    * partition. Deliveries pause during the check. Only an empty group can be reset. The check is still needed, because
    * a former member's share session can keep the outdated state in memory.
    */
   async verify(): Promise<void> {
     if (!this.#records || this.#isVerifying) return
     this.#isVerifying = true
-    const { errorCode, stateEpoch } = await this.#context.states.summarize(this.key, { leaderEpoch: this.#leaderEpoch })
+    const { confirmed } = this.#storedStart
+    const { errorCode, stateEpoch, startOffset } = await this.#context.states.summarize(this.key, {
+      leaderEpoch: this.#leaderEpoch,
+    })
     this.#isVerifying = false
-    if (errorCode === ErrorCode.NONE && stateEpoch !== this.#stateEpoch)
-      this.end(failure(ErrorCode.NOT_LEADER_OR_FOLLOWER))
+    // A group that was deleted and created again repeats its epochs.
+    const isOurs = stateEpoch === this.#stateEpoch && startOffset >= confirmed && startOffset <= this.#storedStart.sent
+    if (errorCode === ErrorCode.NONE && !isOurs) this.end(failure(ErrorCode.NOT_LEADER_OR_FOLLOWER))
     else this.wake()
   }
 
@@ -220,6 +233,7 @@ export class SharePartition {
           this.#watchLock(run.lockedUntilMs)
         } else {
           records.setState(run, ACQUIRED, stateAfter(range.type, run, settings))
+          run.isRejected = range.type === ACKNOWLEDGE_TYPE.REJECT
           changed.push(run)
         }
       }
@@ -259,6 +273,7 @@ export class SharePartition {
     const problem = await this.#write(records, runs)
     for (const run of runs) {
       if (problem) this.#watchLock(run.lockedUntilMs)
+      run.isRejected &&= !problem
       records.setState(run, problem ? ACQUIRED : run.pending!)
     }
     this.#changed(records)
@@ -268,9 +283,15 @@ export class SharePartition {
   async #write(records: InFlightRecords, runs: readonly Run[]): Promise<Failure | undefined> {
     const epochs = { stateEpoch: this.#stateEpoch, leaderEpoch: this.#leaderEpoch }
     this.#writes++
-    const result = await this.#context.states.write(this.key, { ...epochs, ...records.progress(runs) })
+    const progress = records.progress(runs)
+    const start = this.#storedStart
+    start.sent = Math.max(start.sent, progress.startOffset)
+    const result = await this.#context.states.write(this.key, { ...epochs, ...progress })
     this.#writes--
-    if (result.errorCode === ErrorCode.NONE) return undefined
+    if (result.errorCode === ErrorCode.NONE) {
+      start.confirmed = Math.max(start.confirmed, progress.startOffset)
+      return undefined
+    }
     const problem = failureOf(result)
     // These errors mean that the in-memory state is stale: another broker leads the partition now, or the share
     // coordinator has reset or deleted its copy. Stop serving, so that the next fetch reloads the state.

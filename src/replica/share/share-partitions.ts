@@ -7,7 +7,7 @@ import { type SharedRecords, ShareFetch, type ShareFetchOptions } from './share-
 import { SharePartition, type SharePartitionOwner } from './share-partition.ts'
 import { type SessionPartition, type ShareSession, ShareSessions } from './share-sessions.ts'
 
-export type { AcknowledgementBatch, Failure, SharedRecords, ShareSession }
+export type { AcknowledgementBatch, Failure, SessionPartition, SharedRecords, ShareSession }
 
 /**
  * Serves share groups in the partitions that this broker leads. It manages share sessions, delivers records and

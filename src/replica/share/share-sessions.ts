@@ -11,6 +11,8 @@ export interface SessionPartition extends PartitionId {
    * is new in the session or has had an error.
    */
   isUnreported: boolean
+  /** Whether its topic has existed during the session. */
+  wasKnown?: boolean
 }
 
 /**

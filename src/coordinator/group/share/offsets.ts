@@ -11,6 +11,7 @@ import { isRefusal, type Refusal, refusal } from '../modern/refusal.ts'
 import type { GroupRecord } from '../records.ts'
 import { hasPartition, type RequestDeps } from '../requests/deps.ts'
 import type { SharePorts } from './ports.ts'
+import { shareRecord } from './records.ts'
 import type { ShareGroup } from './share-group.ts'
 import { type PartitionResult, partitionsOf, type StateChanges } from './state-changes.ts'
 import {
@@ -107,10 +108,10 @@ export class ShareOffsetRequests {
     return this.#changes.inTurn(groupId, async () => {
       const begin = ({ state, header }: ShareGroup) => {
         const next = beginInitializing(state.get(), partitionsOf(starts))
-        return {
-          records: starts.length > 0 ? [statePartitionsRecord(topics, groupId, next)] : [],
-          response: header.get(),
-        }
+        // The new epoch fences a partition leader that still has the state of an earlier reset (KAFKA-20910).
+        const value = { epoch: header.get().epoch + 1, metadataHash: header.get().metadataHash }
+        const records = [shareRecord(groupId, { part: 'group', value }), statePartitionsRecord(topics, groupId, next)]
+        return { records: starts.length > 0 ? records : [], response: value }
       }
       const begun = await this.#writeIfEmpty(groupId, true, begin, client)
       return isRefusal(begun) ? begun : this.#changes.initialize(groupId, begun.epoch, starts)
