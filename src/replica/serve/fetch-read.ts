@@ -47,6 +47,8 @@ const MAX_EXPECTED_BYTES = 4 * 1024 * 1024
 
 type Slice = FetchSlice<Buffer | FileRange>
 
+const UNKNOWN_ERRORS: readonly ErrorCode[] = [ErrorCode.UNKNOWN_TOPIC_ID, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]
+
 /** The result of one attempt to read all the partitions in a Fetch request. */
 export interface ReadOutcome {
   results: FetchPartitionResult[]
@@ -57,6 +59,11 @@ export interface ReadOutcome {
    * for more records.
    */
   isUrgent: boolean
+  /**
+   * The partitions that a consumer asks for and that do not exist. As in Apache Kafka, their errors wait for the other
+   * partitions, so that the consumer does not ask in a tight loop.
+   */
+  unknown: Set<FetchPartition> | undefined
   /** True if there were records to read, and memory for RATION_BYTES at most. */
   isRationed: boolean
   /**
@@ -154,7 +161,14 @@ class ReadPass {
   readonly #asked: readonly FetchPartition[]
   readonly #onAccepted: OnAccepted | undefined
   readonly #rackId: string
-  readonly #outcome: ReadOutcome = { results: [], bytes: 0, isUrgent: false, isRationed: false, fromDisk: undefined }
+  readonly #outcome: ReadOutcome = {
+    results: [],
+    bytes: 0,
+    isUrgent: false,
+    unknown: undefined,
+    isRationed: false,
+    fromDisk: undefined,
+  }
   #remaining: number
   /** Cut-off batches use up room although they are not sent. Later partitions would read the disk for it in vain. */
   #leftOutBytes = 0
@@ -209,22 +223,25 @@ class ReadPass {
       const read = this.#read(place)
       if (read instanceof Promise) {
         return read.then((result) => {
-          this.#take(result)
+          this.#take(result, this.#asked[place]!)
           return this.#from(place + 1)
         })
       }
-      if (read !== undefined) this.#take(read)
+      if (read !== undefined) this.#take(read, this.#asked[place]!)
     }
     return this.#outcome
   }
 
-  #take(result: FetchPartitionResult): void {
+  #take(result: FetchPartitionResult, asked: FetchPartition): void {
     const outcome = this.#outcome
     const bytes = bytesOf(result.records)
     if (bytes > 0) this.#minOneBatch = false
     outcome.bytes += bytes
     this.#remaining = Math.max(0, this.#remaining - bytes)
-    if (
+    if (UNKNOWN_ERRORS.includes(result.errorCode) && !isFollower(this.#request)) {
+      outcome.unknown ??= new Set()
+      outcome.unknown.add(asked)
+    } else if (
       result.errorCode !== ErrorCode.NONE ||
       result.divergingEpoch !== undefined ||
       result.preferredReadReplica >= 0

@@ -118,9 +118,10 @@ class FetchOperation {
     return hasAdvanced
   }
 
-  #mustWait({ bytes, isUrgent }: ReadOutcome): boolean {
+  #mustWait({ bytes, isUrgent, unknown }: ReadOutcome): boolean {
     const { maxWaitMs, minBytes } = this.#request
-    return maxWaitMs > 0 && this.#set.allowed > 0 && bytes < minBytes && !isUrgent && !this.#isOutdated
+    const hasPartitions = this.#set.allowed > (unknown?.size ?? 0)
+    return maxWaitMs > 0 && hasPartitions && bytes < minBytes && !isUrgent && !this.#isOutdated
   }
 
   #waitAndRead(entries: readonly FetchEntry[], first: ReadOutcome): Promise<FetchPartitionResult[]> {

@@ -16,11 +16,11 @@ export function park(
   manager: ReplicaManager,
   request: FetchRequest,
   set: FetchSet,
-  { fromDisk }: ReadOutcome,
+  { fromDisk, unknown }: ReadOutcome,
   complete: () => void,
 ): void {
   const arrivals = new Arrivals(manager, request, fromDisk)
-  if (set.unsettled().some((entry) => entry.state === 'due' && arrivals.isEnough(entry))) {
+  if (set.unsettled().some((entry) => entry.state === 'due' && !unknown?.has(entry) && arrivals.isEnough(entry))) {
     complete()
     return
   }

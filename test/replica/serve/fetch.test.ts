@@ -106,8 +106,8 @@ t.test('a fetch is answered at once if it has no wait time, names no partitions,
 
 t.test('a fetch is answered at once if one of its partitions has an error', async (t) => {
   const w = await world()
-  const results = await w.fetch([{}, { topic: 'nowhere' }], { maxWaitMs: 1000 })
-  t.match(results, [{ errorCode: 0 }, { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, highWatermark: -1 }])
+  const results = await w.fetch([{}, { currentLeaderEpoch: 9 }], { maxWaitMs: 1000 })
+  t.match(results, [{ errorCode: 0 }, { errorCode: ErrorCode.UNKNOWN_LEADER_EPOCH, highWatermark: -1 }])
 })
 
 t.test('a fetch at the high watermark is answered empty after the maximum wait', async (t) => {
@@ -721,4 +721,18 @@ t.test('an old client gets an error for a batch that cannot be converted, and th
     [refused!.errorCode, refused!.records, offsets(other!.records)],
     [ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, [], [0]],
   )
+})
+
+t.test("a consumer's fetch waits for its other partitions if some do not exist", async (t) => {
+  const w = await world()
+  const unknown = [{ topic: '', topicId: 'BBBBBBBBBBBBBBBBBBBBBA' }, { partition: 3 }]
+  const errors = [{ errorCode: ErrorCode.UNKNOWN_TOPIC_ID }, { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION }]
+  const alone = watch(w.fetch(unknown, { maxWaitMs: 500 }))
+  const beside = watch(w.fetch([...unknown, {}], { maxWaitMs: 500 }))
+  await w.time.run(499)
+  t.match(alone.value, errors, 'there is nothing to wait for')
+  t.equal(beside.value, undefined)
+  await w.produce(batch(['a']))
+  await w.time.settle()
+  t.match(beside.value, [...errors, { errorCode: ErrorCode.NONE, highWatermark: 1 }])
 })
