@@ -1,4 +1,4 @@
-import { ErrorCode, errorMessage } from '../../protocol/errors.ts'
+import { ErrorCode, errorMessage, ProtocolError } from '../../protocol/errors.ts'
 import { audited } from './audit.ts'
 import { type AnyMessage, type Handler, handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
@@ -28,7 +28,11 @@ export const aclChangeHandler = <Q extends AnyMessage, S extends AnyMessage>(
     handle: (body, context) =>
       services.authorizer === undefined
         ? refuse(body, ErrorCode.SECURITY_DISABLED, aclErrorMessage(ErrorCode.SECURITY_DISABLED))
-        : audited(services, context, () => change(body)),
+        : audited(services, context, () => change(body)).catch((error: unknown) => {
+            // Only the message says which limit the request exceeds.
+            if (!(error instanceof ProtocolError) || error.code !== ErrorCode.INVALID_REQUEST) throw error
+            return refuse(body, error.code, error.message)
+          }),
     refuse: (body, errorCode) => refuse(body, errorCode, aclErrorMessage(errorCode)),
   })
 
