@@ -17,12 +17,16 @@ import { tieredTopics } from '../metadata/tiered-topics.ts'
 import { REMOTE_METADATA_TOPIC } from '../metadata/topic-names.ts'
 import type { DeleteRecordsEntry, DeleteRecordsResult } from '../replica/types.ts'
 import { senderOf } from './audit.ts'
+import { isAdminTool } from './audit-groups.ts'
 import { rightTo } from './authorize.ts'
 import { distinct } from './distinct.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
 import { isInternalTopic } from './internal-topics.ts'
 import type { Services } from './services.ts'
 import { groupByTopic } from './topics.ts'
+
+/** The topics that Kafka Streams purges after its commits: repartition topics, and those of foreign-key joins. */
+const REPARTITION_TOPIC = /-repartition$|-subscription-(registration|response)(-\d+)?-topic$/i
 
 export const deleteRecords = (services: Services) =>
   handlerFor(DeleteRecordsRequest, DeleteRecordsResponse, {
@@ -81,7 +85,8 @@ function deleteAndLog(
   const results = replicas.deleteRecords(timeoutMs, entries)
   for (const { topic, items } of groupByTopic(entries.filter((entry, index) => startOf(entry) !== before[index]))) {
     const startOffsets = items.map((entry) => `${entry.partition}:${startOf(entry)}`).join()
-    logger.info('deleted records', { topic, startOffsets, ...senderOf(context) })
+    const isPurge = REPARTITION_TOPIC.test(topic) && !isAdminTool(context.clientId)
+    logger[isPurge ? 'debug' : 'info']('deleted records', { topic, startOffsets, ...senderOf(context) })
   }
   const tiered = entries.flatMap(({ topic, partition }) => {
     const replica = replicas.partition(topic, partition)

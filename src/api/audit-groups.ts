@@ -14,7 +14,7 @@ const MAX_GROUPS_OF_CONNECTION = 100
 /** Short jobs each commit on a new connection. This many lines still show a whole reset by an unknown tool. */
 const LINES_A_MINUTE = 40
 
-const isAdminTool = (clientId: string): boolean =>
+export const isAdminTool = (clientId: string): boolean =>
   clientId === CLI_CLIENT_ID || clientId === CONSOLE_CLIENT_ID || clientId.startsWith('adminclient-')
 
 /**
