@@ -5,7 +5,6 @@ import { createSystem } from '../../dist/src/base/system/create-system.js'
 import { createLogger } from '../../dist/src/base/system/logger.js'
 import { systemClock } from '../../dist/src/base/system/time.js'
 import { topicConfig } from '../../dist/src/log/topic-config.js'
-import { groupSetting } from '../../dist/src/metadata/group-config.js'
 import { RESOURCE } from '../../dist/src/metadata/image.js'
 import { brokerConfig } from '../../dist/src/node/config/config.js'
 import { setUp } from '../../dist/src/node/config/options.js'
@@ -100,9 +99,10 @@ export class HostedNode {
   }
 
   groupConfig(group) {
-    const { loader, logs } = this.#parts
+    const { loader, live } = this.#parts
     const set = loader.image.configs.of(RESOURCE.GROUP, group)
-    const inUse = (key, value) => (/^\d+$/.test(value) ? groupSetting(key, set, logs.config) : value)
+    const { values } = live.effective.groupConfigs(loader.image, group)
+    const inUse = (key, value) => (/^\d+$/.test(value) ? values[key] : value)
     return Object.fromEntries([...set].map(([key, value]) => [key, inUse(key, value)]))
   }
 
