@@ -8,7 +8,7 @@ export const LAZY_PACKAGES = {
   msgpack: ['@msgpack/msgpack'],
   'node-forge': ['node-forge'],
   pako: ['pako'],
-  protobuf: ['@bufbuild/protobuf', '@bufbuild/protobuf/txtpb', '@bufbuild/protobuf/wire', '@bufbuild/protobuf/wkt'],
+  protobuf: ['', '/reflect', '/txtpb', '/wire', '/wkt'].map((part) => `@bufbuild/protobuf${part}`),
   re2js: ['re2js'],
   yaml: ['yaml'],
 }

@@ -294,10 +294,10 @@ t.test('no import in src/log runs to a higher layer, types included', async (t) 
   t.match(layerViolations('src/log/states/a.ts', ''), [/in no layer/])
 })
 
-function largestCircleIn(folder: string): string[] {
+function largestCircleIn(folder: string, importsIn = importsOf): string[] {
   const files = sources.filter((path) => path.startsWith(folder))
   const targetsOf = (path: string) =>
-    importsOf(read(path)).map(({ specifier }) => posix.join(posix.dirname(path), specifier))
+    importsIn(read(path)).map(({ specifier }) => posix.join(posix.dirname(path), specifier))
   const reached = new Map(files.map((path) => [path, new Set(targetsOf(path))]))
   for (const targets of reached.values())
     for (const target of targets) for (const next of reached.get(target) ?? []) targets.add(next)
@@ -312,6 +312,13 @@ for (const [folder, most] of Object.entries({ 'src/log/': 9, 'src/api/': 12 }))
     const largest = largestCircleIn(folder)
     t.ok(sources.filter((path) => path.startsWith(folder)).length > 50 && largest.length <= most, largest.join(', '))
   })
+
+t.test('no source files import values from each other in a circle', async (t) => {
+  // A module that is loaded with import() has no part in the order of loading.
+  const valuesIn = (source: string) => importsOf(source.replaceAll('import(', '')).filter(({ typeOnly }) => !typeOnly)
+  t.same(largestCircleIn('src/', valuesIn), [])
+  t.not(largestCircleIn('src/tools/records/').length, 0, 'a circle through types is found')
+})
 
 t.test('only one source file generates code at run time with the Function constructor', async (t) => {
   const generating = sources.filter((path) => generatesCode(read(path)))

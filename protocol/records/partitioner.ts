@@ -8,12 +8,13 @@ export function partitionOfKey(key: Uint8Array, partitions: number): number {
   return (murmur2(key) & 0x7fffffff) % partitions
 }
 
-/** The partition of a key by the default partitioners of Kafka's Java client, of librdkafka, and of Sarama. */
+/** The partition of a key by the default partitioners of Kafka's Java client, of librdkafka, of Sarama and of kafkajs 1. */
 export const PARTITIONERS = {
   murmur2: partitionOfKey,
   crc32: (key: Buffer, partitions: number): number => (crc32(key) >>> 0) % partitions,
   // Sarama takes the remainder of the signed hash.
   fnv1a: (key: Buffer, partitions: number): number => Math.abs(fnv1a(key) % partitions),
+  'kafkajs-legacy': (key: Buffer, partitions: number): number => (inexactMurmur2(key) & 0x7fffffff) % partitions,
 }
 
 const fnv1a = (data: Uint8Array): number =>
@@ -39,5 +40,22 @@ export function murmur2(data: Uint8Array): number {
   if (rest >= 2) hash ^= data[whole + 1]! << 8
   if (rest >= 1) hash = Math.imul(hash ^ data[whole]!, M)
   hash = Math.imul(hash ^ (hash >>> 13), M)
+  return hash ^ (hash >>> 15)
+}
+
+/**
+ * The hash of kafkajs's LegacyPartitioner. It differs from MurmurHash2 in two ways: it multiplies doubles, which round,
+ * and it mixes in an incomplete last word twice.
+ */
+function inexactMurmur2(data: Buffer): number {
+  let hash = SEED ^ data.length
+  let word = 0
+  for (let at = 0; at < data.length; at += 4) {
+    word = data.readUIntLE(at, Math.min(4, data.length - at)) | 0
+    const product = word * M
+    hash = (hash * M) ^ ((product ^ (product >>> 24)) * M)
+  }
+  if (data.length % 4 > 0) hash = (hash ^ word) * M
+  hash = (hash ^ (hash >>> 13)) * M
   return hash ^ (hash >>> 15)
 }

@@ -179,7 +179,10 @@ def _encoded(name: str, value: object) -> dict[str, str | None]:
 _DIGITS = uuid4().hex
 
 
-def _converted(value: object) -> str:
+def _converted(value: object) -> object:
+    if isinstance(value, bytes | bytearray | memoryview):
+        # A schema takes the form in which Node.js prints a Buffer.
+        return {"type": "Buffer", "data": list(bytes(value))}
     if isinstance(value, Decimal) and value.is_finite():
         return f"{_DIGITS}{value}"
     if isinstance(value, date | time):

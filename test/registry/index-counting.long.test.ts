@@ -1,6 +1,7 @@
 import t from 'tap'
 import { RegistryClient } from '../../src/registry/records/registry-client.ts'
-import { jsonTextOf, Serdes } from '../../src/tools/records/serdes.ts'
+import { jsonTextOf } from '../../src/tools/records/readings.ts'
+import { Serdes } from '../../src/tools/records/serdes.ts'
 import { NO_FORMATS } from '../../src/tools/records/stated-formats.ts'
 import { until } from '../until.ts'
 import { hex, protobuf } from './formats/helpers.ts'

@@ -2,6 +2,7 @@ import { resolve } from 'node:path'
 import { NO_FORMATS, type StatedFormats } from '../../tools/records/stated-formats.ts'
 import type { ArgumentsOf } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
+import { warn } from './common/progress.ts'
 
 export const formatsOption = {
   formats: {
@@ -24,5 +25,5 @@ export async function statedFormatsOf({ formats }: FormatsArguments): Promise<St
   const given = formats ?? process.env.ODRADEK_FORMATS
   if (!given) return NO_FORMATS
   const { loadFormats } = await import('../library/formats-option.ts')
-  return loadFormats(given, formats === undefined ? 'ODRADEK_FORMATS' : '--formats')
+  return loadFormats(given, formats === undefined ? 'ODRADEK_FORMATS' : '--formats', (message) => warn(`${message}.`))
 }

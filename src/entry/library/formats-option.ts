@@ -1,6 +1,6 @@
 // Reads the option `formats`, the flag --formats and ODRADEK_FORMATS. This module is loaded only if one of them is given.
-import { readdirSync, readFileSync, statSync } from 'node:fs'
-import { dirname, resolve } from 'node:path'
+import { type Dirent, readdirSync, readFileSync, statSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 import { parseExactJson } from '../../base/json/parse.ts'
 import { decodeTextFile } from '../../base/text-file.ts'
 import { ConfigError } from '../../node/config/config-sources.ts'
@@ -10,7 +10,10 @@ import { FormatsError, readFormats } from '../../tools/records/read-formats.ts'
 import type { StatedFormats } from '../../tools/records/stated-formats.ts'
 
 /** Leaves room for UTF-16. */
-const MAX_FILE_BYTES = 2 * MAX_SCHEMA_BYTES + 2
+const MAX_TEXT_BYTES = 2 * MAX_SCHEMA_BYTES + 2
+/** A descriptor set has all files of a project, with their comments. */
+const MAX_FILE_BYTES = 32 * MAX_SCHEMA_BYTES
+const MAX_FOLDERS = 10_000
 const MAX_DEPTH = 10
 
 /**
@@ -18,35 +21,64 @@ const MAX_DEPTH = 10
  * @param source names the option in messages
  * @throws ConfigError that names the topic and the field
  */
-export function loadFormats(given: unknown, source: string): StatedFormats {
+export function loadFormats(given: unknown, source: string, warn: (message: string) => void): StatedFormats {
   const file = typeof given === 'string' && !given.trimStart().startsWith('{') ? given : undefined
+  const place = `${source}${file === undefined ? '' : ` ${file}`}`
   try {
     const text = file === undefined ? given : read(file)
     if (file !== undefined && text === undefined) throw new FormatsError('there is no such file')
     const fail = (problem: string) => new FormatsError(`it ${problem}`)
     const json =
       typeof text === 'string' ? parseExactJson(text, { maxDepth: MAX_DEPTH, refusesRepeatedKeys: true, fail }) : text
-    return readFormats(json, { folder: resolve(file === undefined ? '.' : dirname(file)), read, list })
+    const files = { folder: resolve(file === undefined ? '.' : dirname(file)), read, readBytes, list }
+    return readFormats(json, { files, warn: (problem) => warn(`${place}: ${problem}`) })
   } catch (cause) {
     if (!(cause instanceof FormatsError || cause instanceof SchemaError)) throw cause
-    throw new ConfigError(`${source}${file === undefined ? '' : ` ${file}`}: ${cause.message}`, { cause })
+    throw new ConfigError(`${place}: ${cause.message}`, { cause })
   }
 }
 
 function read(path: string): string | undefined {
+  const bytes = readBytes(path)
   try {
-    if (statSync(path).size > MAX_FILE_BYTES) throw new Error(`it has more than ${MAX_SCHEMA_BYTES} bytes`)
-    return decodeTextFile(readFileSync(path))
+    if (bytes && bytes.length > MAX_TEXT_BYTES) throw new Error(`it has more than ${MAX_SCHEMA_BYTES} bytes`)
+    return bytes && decodeTextFile(bytes)
   } catch (cause) {
-    const { code, message } = cause as NodeJS.ErrnoException
-    if (code === 'ENOENT' || code === 'ENOTDIR') return undefined
-    throw new SchemaError(`${path} cannot be read: ${message}`, { cause })
+    throw unreadable(path, cause)
   }
 }
 
-function list(folder: string): string[] {
+function readBytes(path: string): Buffer | undefined {
   try {
-    return readdirSync(folder).sort()
+    if (statSync(path).size > MAX_FILE_BYTES) throw new Error(`it has more than ${MAX_FILE_BYTES} bytes`)
+    return readFileSync(path)
+  } catch (cause) {
+    const { code } = cause as NodeJS.ErrnoException
+    if (code === 'ENOENT' || code === 'ENOTDIR') return undefined
+    throw unreadable(path, cause)
+  }
+}
+
+const unreadable = (path: string, cause: unknown) =>
+  new SchemaError(`${path} cannot be read: ${(cause as Error).message}`, { cause })
+
+/** Links to folders, hidden folders and node_modules are left out. */
+function list(root: string, withSubfolders: boolean): string[] {
+  const [folders, paths] = [[root], [] as string[]]
+  for (const folder of folders) {
+    if (folders.length > MAX_FOLDERS) throw new SchemaError(`${root} has more than ${MAX_FOLDERS} subfolders`)
+    for (const entry of entriesOf(folder)) {
+      const path = join(folder, entry.name)
+      if (!entry.isDirectory()) paths.push(path)
+      else if (withSubfolders && !/^\.|^node_modules$/.test(entry.name)) folders.push(path)
+    }
+  }
+  return paths.sort()
+}
+
+function entriesOf(folder: string): Dirent[] {
+  try {
+    return readdirSync(folder, { withFileTypes: true })
   } catch {
     return []
   }

@@ -1,6 +1,7 @@
 import { KAFKA_RELEASES } from '../../../protocol/kafka-releases.ts'
 import { LOG_LEVELS, type Logger } from '../../base/logger.ts'
 import { nearestName } from '../../base/nearest-name.ts'
+import { createLogger } from '../../base/system/logger.ts'
 import { BREAKPOINTS_KEY } from '../../clients/breakpoints.ts'
 import { httpUrl } from '../../http/address.ts'
 import { ConfigError, parseTopicSpec, type TopicToCreate } from '../../node/config/config-sources.ts'
@@ -40,10 +41,11 @@ export async function commonSetup(options: CommonOptions) {
     ...consoleSetting(options.console, config),
   }
   const backup = await maybeOpenBackup(options.load, restoreOf(options.restore), { flags })
+  const warn = (message: string) => warnOnce([message], createLogger({ level: options.logLevel ?? 'warn' }))
   const formats =
     options.formats === undefined
       ? undefined
-      : (await import('./formats-option.ts')).loadFormats(options.formats, 'formats')
+      : (await import('./formats-option.ts')).loadFormats(options.formats, 'formats', warn)
   return { flags, schemas: registry?.schemas, backup, formats, logLevel }
 }
 

@@ -33,12 +33,15 @@ export function withSortedKeys(json: Json): Json {
   return Object.fromEntries(keys.map((key) => [key, withSortedKeys(json[key]!)]))
 }
 
-/** Returns the bytes of a Buffer that JSON.stringify has printed, and undefined for any other value. */
+/** Returns the bytes of a Buffer or a Uint8Array that JSON.stringify has printed, and undefined for any other value. */
 export function bufferOf(json: Json): Buffer | undefined {
-  if (!isObject(json) || json.type !== 'Buffer' || !isList(json.data) || Object.keys(json).length !== 2)
-    return undefined
-  return json.data.every((byte) => typeof byte === 'number' && byte === (byte & 0xff))
-    ? Buffer.from(json.data as number[])
+  if (!isObject(json)) return undefined
+  const keys = Object.keys(json)
+  const isBuffer = json.type === 'Buffer' && isList(json.data) && keys.length === 2
+  if (!isBuffer && keys.some((key, at) => key !== String(at))) return undefined
+  const data = isBuffer ? (json.data as readonly Json[]) : Object.values(json)
+  return data.every((byte) => typeof byte === 'number' && byte === (byte & 0xff))
+    ? Buffer.from(data as number[])
     : undefined
 }
 

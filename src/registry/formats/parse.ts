@@ -24,6 +24,8 @@ export interface SchemaTexts {
   readonly type: SchemaType
   readonly text: string
   readonly dependencies: readonly Dependency[]
+  /** Ignores the custom options and the services of Protobuf, which may need imports that are missing. */
+  readonly isOnlyForData?: boolean
 }
 
 /**
@@ -35,9 +37,9 @@ export const parseSchema = (source: SchemaSource, find: FindReference = () => un
   parseTexts(textsOf(source, find))
 
 /** Parses a schema whose references have already been collected. Throws a SchemaError if the schema is invalid. */
-export function parseTexts({ type, text, dependencies }: SchemaTexts): Schema {
+export function parseTexts({ type, text, dependencies, isOnlyForData }: SchemaTexts): Schema {
   try {
-    return new FORMATS[type](text, dependencies)
+    return new FORMATS[type](text, dependencies, isOnlyForData)
   } catch (error) {
     const apparent = error instanceof SchemaError ? (apparentType(text) ?? type) : type
     if (apparent !== type)

@@ -35,15 +35,15 @@ export interface PayloadOptions {
    * known.
    */
   readonly counting?: IndexCounting | undefined
-  /** Set for a Protobuf payload that does not begin with indexes. It has this message, or else the first one. */
+  /** Set for a payload of a file, which has no indexes. It has this message or Avro type, or else the first or whole one. */
   readonly bare?: { readonly message: string | undefined } | undefined
 }
 
 export interface DecodeOptions extends PayloadOptions {
   /** If true, Avro's dates, times and timestamps are decoded to ISO 8601 text instead of numbers. */
   readonly timesAsText?: boolean | undefined
-  /** Gets what a reader should know of a payload that was decoded. */
-  readonly onNote?: ((note: string) => void) | undefined
+  /** Gets a description of the first thing in a Protobuf payload that the JSON does not show, such as an unknown field. */
+  readonly onHidden?: ((what: string) => void) | undefined
 }
 
 export interface EncodeOptions extends PayloadOptions {
@@ -51,6 +51,14 @@ export interface EncodeOptions extends PayloadOptions {
    * The name of the Protobuf message type to encode the value as. The default is the first type in the `.proto` file.
    */
   readonly message?: string | undefined
+  /** For Protobuf, the payload of this schema from which the value was edited. What is unchanged keeps its bytes. */
+  readonly edited?: Edited | undefined
+}
+
+export interface Edited extends PayloadOptions {
+  readonly payload: Buffer
+  /** Is called if both have the same message. It gets the first hidden thing that the new payload lacks, if any. */
+  onJoined(dropped: string | undefined): void
 }
 
 /** A parsed schema. The work that each method may do is bounded by the limits in `limits.ts`. */
@@ -111,7 +119,7 @@ export interface Schema {
   messageOf?(payload: Buffer, options?: PayloadOptions): { message: string | undefined; hasNoIndexes: boolean }
   /** Returns the full names of the Protobuf messages that the file declares, in their order. */
   messages?(): string[]
-  /** Returns the full name of a Protobuf message of the file or its imports. @throws ValueError if there is none */
+  /** Returns the full name of a Protobuf message or an Avro type, also of an import. @throws ValueError if there is none */
   messageNamed?(name: string): string
   /** Encodes a JSON value as a payload of this schema. Throws a ValueError if the value does not fit the schema. */
   encode(value: Json, options?: EncodeOptions): Buffer
@@ -140,7 +148,7 @@ export interface Dependency {
  * The constructor that parses a schema of one format (Avro, JSON Schema or Protobuf). In `dependencies`, each schema
  * comes after the schemas that it refers to.
  */
-export type Format = new (text: string, dependencies: readonly Dependency[]) => Schema
+export type Format = new (text: string, dependencies: readonly Dependency[], isOnlyForData?: boolean) => Schema
 
 /** Thrown if a schema is not valid or exceeds a limit. */
 export class SchemaError extends ExpectedError {

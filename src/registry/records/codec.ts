@@ -59,9 +59,10 @@ export class RecordCodec {
     const source = await this.source(name)
     const schema = await this.parse(source)
     const options = { counting: source.messageIndexes, timesAsText: this.#timesAsText }
-    const json = schema.decode(payload, options)
+    let hidden: string | undefined
+    const json = schema.decode(payload, { ...options, onHidden: (what) => (hidden = what) })
     const { message, hasNoIndexes } = schema.messageOf?.(payload, options) ?? {}
-    return { json, type: schema.type, message, hasNoIndexes, note: hasNoIndexes ? WITHOUT_INDEXES : undefined }
+    return { json, type: schema.type, message, hasNoIndexes, hidden, note: hasNoIndexes ? WITHOUT_INDEXES : undefined }
   }
 
   /**

@@ -9,6 +9,7 @@ import { ClientError } from './client-error.ts'
 import { topicConfigs } from './configs.ts'
 import { guardInternalTopics } from './internal-topics.ts'
 import { CHECK_INTERVAL_MS, currentLeaders } from './leader-watch.ts'
+import { awaitCreation } from './missing-topic.ts'
 import { ACKS } from './produce.ts'
 import { errorCodeOf, retrying } from './retry.ts'
 import { partitionKey } from './topic-partitions.ts'
@@ -64,7 +65,10 @@ export class RecordProducer {
   async open(topic: string): Promise<void> {
     // The metadata request could already create a protected topic.
     guardInternalTopics('produce', [topic], this.#options)
-    await this.#sender.lookUp([topic], { create: true })
+    await this.#sender.lookUp([topic], { create: true }).catch(async (error) => {
+      if (!(await awaitCreation(this.#client, topic, error))) throw error
+      await this.#sender.lookUp([topic], { create: true })
+    })
     if (this.#options.acks !== ACKS.NONE) return
     // With acks=0, no response would say that a batch is too large.
     const configs = await retrying(this.#client, () => topicConfigs(this.#client, [topic], ['max.message.bytes']))

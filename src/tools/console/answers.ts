@@ -224,6 +224,7 @@ const Data = object({
       file: doc(orNull(text), 'The name of the schema file, without a folder.'),
       message: doc(orNull(text), 'The Protobuf message, unless it is the first message of a schema in the registry.'),
       hasNoIndexes: doc(boolean, 'True for Protobuf whose schema id is not followed by the indexes of its message.'),
+      hidesData: doc(boolean, 'True for Protobuf with data that the JSON does not show, such as an unknown field.'),
       note: doc(orNull(text), 'What a reader should know although the data was decoded.'),
     }),
   ),

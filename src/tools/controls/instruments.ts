@@ -140,6 +140,7 @@ export class Instruments {
       for (const line of history) options.logger.warn(line)
     })
     this.#view = new ClusterView(nodes, waits, options.faultyNodes, options.formats)
+    this.#view.warn = logger.warn
     this.#positions = new Positions(system.clock)
     this.#comingWrites = new ComingWrites(system.clock, (topicId) =>
       this.#view.hasBroker ? this.#view.image.topics.byId.get(topicId)?.name : undefined,

@@ -1,7 +1,7 @@
-import { isUtf8 } from 'node:buffer'
 import type { Refusal } from '../../../protocol/observations.ts'
 import { count, listed, withCommas } from '../../base/words.ts'
 import { clientText } from '../../clients/identity.ts'
+import { binaryText } from '../records/guesses.ts'
 
 export { count, listed, offsetRange, withCommas } from '../../base/words.ts'
 export { clientText } from '../../clients/identity.ts'
@@ -46,17 +46,13 @@ export function aboutSubjects(request: Pick<Refusal, 'topic' | 'groupId' | 'tran
 }
 
 const SHOWN_BYTES = 100
-const SHOWN_BINARY_BYTES = 16
 
-function bytesText(bytes: Buffer | null): string {
+/** Quotes the start of a key or value, unless it is binary. */
+export function bytesText(bytes: Buffer | null, maxBytes = SHOWN_BYTES): string {
   if (bytes === null) return 'null'
-  const text = bytes.toString('utf8', 0, SHOWN_BYTES)
-  if (isUtf8(bytes) && !/[^\P{Cc}\t\n\r]/u.test(text))
-    return JSON.stringify(text) + (bytes.length > SHOWN_BYTES ? '...' : '')
-  const rest = bytes.length > SHOWN_BINARY_BYTES ? '...' : ''
-  return `0x${bytes.toString('hex', 0, SHOWN_BINARY_BYTES)}${rest} (${count(bytes.length, 'byte')})`
+  const rest = bytes.length > maxBytes ? '...' : ''
+  return binaryText(bytes) ?? JSON.stringify(bytes.toString('utf8', 0, maxBytes)) + rest
 }
 
-/** Quotes the start of a record's key and value. What is no text is shown in hex, with its size. */
 export const contentsText = ({ key, value }: { readonly key: Buffer | null; readonly value: Buffer | null }): string =>
   `the key ${bytesText(key)} and the value ${bytesText(value)}`

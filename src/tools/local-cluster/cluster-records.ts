@@ -1,4 +1,5 @@
 // Encodes and decodes records by the formats and the registry of a cluster in this process.
+import { lookAlike } from '../../base/nearest-name.ts'
 import type { SchemaLookup } from '../../registry/records/lookup.ts'
 import { asRangeError, type Decoding, decodeParts } from '../records/decode-parts.ts'
 import type { StoredMessage } from '../records/message-types.ts'
@@ -6,7 +7,7 @@ import type { ReadParts } from '../records/read-parts.ts'
 import type { PlacedRecord } from '../records/record-file.ts'
 import { namesEncoding } from '../records/record-json.ts'
 import type { Serdes } from '../records/serdes.ts'
-import { hasFormat, type StatedFormats, statedOf } from '../records/stated-formats.ts'
+import { covers, hasFormat, type StatedFormats, statedOf } from '../records/stated-formats.ts'
 import type { ClusterView } from './cluster-view.ts'
 
 const registryHint = 'start with schemaRegistry: true, or with --schema-registry'
@@ -41,7 +42,10 @@ export async function encodedRecords(
   const needsSerdes = (record: PlacedRecord) =>
     namesEncoding(record) || (hasRegistry && (record.given?.key?.isTyped || record.given?.value?.isTyped))
   if (!isStated && !records.some(needsSerdes)) return records
-  return (await serdesOf(view)).encodeRecords(records, topic).catch(asRangeError(''))
+  const encoded = await (await serdesOf(view)).encodeRecords(records, topic).catch(asRangeError(''))
+  const lossy = encoded.find(({ loss }) => loss !== undefined)
+  if (lossy) view.warn(`${lossy.place}: ${lossy.loss}`)
+  return encoded
 }
 
 /** Decodes the keys and values of a topic's messages. @throws RangeError that names the record */
@@ -51,5 +55,23 @@ export async function decodedParts(
   messages: readonly StoredMessage[],
 ): Promise<ReadParts[]> {
   const needsSerdes = messages.length > 0 && canDecode(view, messages[0]!.topic)
-  return decodeParts(needsSerdes ? await serdesOf(view) : undefined, decoding, messages)
+  try {
+    return await decodeParts(needsSerdes ? await serdesOf(view) : undefined, decoding, messages)
+  } catch (error) {
+    const hint = error instanceof RangeError ? misspeltFormats(view, messages[0]!.topic) : undefined
+    throw hint === undefined ? error : new RangeError(`${(error as Error).message}; ${hint}`, { cause: error })
+  }
+}
+
+/** Names an entry of the formats that no topic uses, if this topic has no entry and almost that name. */
+export function misspeltFormats({ formats, topics }: ClusterView, topic: string): string | undefined {
+  if (formats.has(topic)) return undefined
+  const meant = [...formats.keys()].find((entry) => {
+    const start = entry.replace(/\*$/, '')
+    const isAlike = lookAlike([start], start === entry ? topic : topic.slice(0, start.length)) !== undefined
+    return isAlike && !topics.some(({ name }) => name === entry || covers(entry, name))
+  })
+  return (
+    meant && `the formats have an entry for ${meant}, which matches no topic, and none for ${topic}: is it misspelt?`
+  )
 }

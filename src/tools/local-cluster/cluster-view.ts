@@ -40,6 +40,8 @@ export class ClusterView {
   /** Undefined for a single node. */
   readonly faultyNodes: FaultyNodes | undefined
   readonly formats: StatedFormats
+  /** Logs a warning, which also becomes part of the current test's report. */
+  warn: (message: string) => void = () => {}
 
   constructor(nodes: () => readonly NodeComponents[], waits: Waits, faultyNodes?: FaultyNodes, formats = NO_FORMATS) {
     this.formats = formats

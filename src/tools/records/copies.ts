@@ -101,11 +101,12 @@ function isFinal(
   isTyped: boolean,
 ): boolean {
   // Reading binary data as text has garbled it.
-  if (read === undefined) return isBinary(bytes) || (isCopy && !(isTyped && part === 'key'))
+  if (read === undefined) return isGarbledAsText(bytes) || (isCopy && !(isTyped && part === 'key'))
   return isCopy && (!isTyped || read.by === 'bytes' || (read.by === 'guess' && !isUtf8(bytes)))
 }
 
-const isBinary = (bytes: Uint8Array): boolean => !isUtf8(bytes) || bytes.some((byte) => byte < 9)
+/** This decides which bytes are written, so it does not follow the rule for display. */
+const isGarbledAsText = (bytes: Uint8Array): boolean => !isUtf8(bytes) || bytes.some((byte) => byte < 9)
 
 /** Keeps the order and the repetitions of the original. A header that has changed takes the place of its last value. */
 function headersOf({ bytes: { headers: stored } }: Origin, given: unknown): unknown {

@@ -11,16 +11,18 @@ import {
   objectOf,
   own,
 } from '../../base/json/value.ts'
-import { ValueError } from '../../registry/formats/schema.ts'
+import { type Edited, type EncodeOptions, type Schema, ValueError } from '../../registry/formats/schema.ts'
 import { encodeText } from '../../registry/records/codec.ts'
 import { frame, type RecordPart, schemaHeader, unframe } from '../../registry/records/framing.ts'
 import type { RegisteredSchema, StoredSchema } from '../../registry/records/lookup.ts'
 import type { PlainFormat } from './format-types.ts'
 import { PLAIN, parseValue } from './plain-formats.ts'
+import { exactTextOf, type Reading } from './readings.ts'
 import type { PlacedRecord } from './record-file.ts'
 import type { Given, Original } from './record-json.ts'
-import { exactTextOf, type Reading, type Serdes, schemaOfFile } from './serdes.ts'
-import { formatName, isFile, isSubject, type LoadedFile, type StatedFormat } from './stated-formats.ts'
+import { schemaOfFile } from './schema-file.ts'
+import type { Serdes } from './serdes.ts'
+import { formatName, isFile, isSubject, type StatedFormat } from './stated-formats.ts'
 
 /** Calls `encode` with the JSON of the key or value, and a second time if text may also be a string without quotes. */
 type Input = (encode: (json: Json) => Buffer) => Buffer
@@ -37,6 +39,10 @@ class PartEncoder {
   readonly #record: PlacedRecord
   /** The format or schema that is being tried, for messages. */
   #tried: string | undefined
+  /** The original, if it is Protobuf. */
+  #edited: (Edited & { readonly schema: Schema }) | undefined
+  /** What the original has, but its JSON does not show and the result lacks. */
+  #dropped: string | undefined
 
   constructor(serdes: Serdes, topic: string, part: RecordPart, given: Given, record: PlacedRecord) {
     this.#serdes = serdes
@@ -51,12 +57,42 @@ class PartEncoder {
     try {
       const target = await this.#target()
       const isCopy = original !== undefined && (subject ?? format ?? version ?? message) === undefined
-      return await (isCopy ? this.#copy(original, target) : this.#by(target, this.#input(typeof target === 'object')))
+      const reading = original && (await this.#readOriginal(original))
+      const record = await (isCopy
+        ? this.#copy(original, reading, target)
+        : this.#by(target, this.#input(typeof target === 'object')))
+      if (this.#dropped === undefined || original!.bytes.equals(record[this.#part]!)) return record
+      return { ...record, loss: `the ${this.#part} drops data of its original that is not shown: ${this.#dropped}` }
     } catch (cause) {
       if (!(cause instanceof ValueError)) throw cause
       const what = this.#tried === undefined ? '' : `the ${this.#part} cannot be encoded by ${this.#tried}: `
       throw new ValueError(`${this.#record.place}: ${what}${cause.message}`, { cause })
     }
+  }
+
+  async #readOriginal({ topic, bytes }: Original): Promise<Reading | undefined> {
+    const { headers } = this.#record
+    const reading = await orUndefined(() => this.#serdes.read(topic, this.#part, bytes, headers))
+    if (reading?.type !== 'PROTOBUF') return reading
+    const { format, message, hidden } = reading
+    this.#dropped = hidden
+    const onJoined = (dropped: string | undefined) => {
+      this.#dropped = dropped
+    }
+    if (isFile(format)) this.#edited = { schema: schemaOfFile(format), payload: bytes, bare: { message }, onJoined }
+    else {
+      const { codec } = this.#serdes
+      const { name, payload } = unframe(bytes, headers, this.#part)!
+      const source = await codec.source(name)
+      this.#edited = { schema: await codec.parse(source), payload, counting: source.messageIndexes, onJoined }
+    }
+    return reading
+  }
+
+  /** Another schema might show what the original hides, and the edit would then seem to have removed that. */
+  #encoder(schema: Schema, options: EncodeOptions): (json: Json) => Buffer {
+    const edited = this.#edited?.schema.text === schema.text ? this.#edited : undefined
+    return (json) => schema.encode(json, { ...options, edited })
   }
 
   async #target(): Promise<StatedFormat | undefined> {
@@ -104,8 +140,8 @@ class PartEncoder {
       return this.#byId(await codec.version(format), format.message, input)
     }
     this.#tried = typeof format === 'string' ? `the format ${format}` : formatName(format)
-    const bytes = typeof format === 'string' ? this.#plain(format, input) : input(fileEncoder(format))
-    return this.#withoutHeader(bytes)
+    if (typeof format === 'string') return this.#withoutHeader(this.#plain(format, input))
+    return this.#withoutHeader(input(this.#encoder(schemaOfFile(format), { bare: { message: format.message } })))
   }
 
   #plain(format: PlainFormat, input: Input): Buffer {
@@ -133,7 +169,7 @@ class PartEncoder {
   async #payload(source: StoredSchema, message: string | undefined, input: Input, isBare = false): Promise<Buffer> {
     const schema = await this.#serdes.codec.parse(source)
     const options = { message, counting: source.messageIndexes, bare: isBare ? { message } : undefined }
-    return input((json) => schema.encode(json, options))
+    return input(this.#encoder(schema, options))
   }
 
   /** Leaves the schema id in the record's header, if that names this schema and, for Protobuf, this message. */
@@ -154,9 +190,12 @@ class PartEncoder {
   }
 
   /** A copy stays in the format and schema of its original, unless the topic is known to hold something else. */
-  async #copy(original: Original, target: StatedFormat | undefined): Promise<PlacedRecord> {
+  async #copy(
+    original: Original,
+    reading: Reading | undefined,
+    target: StatedFormat | undefined,
+  ): Promise<PlacedRecord> {
     const { topic, bytes, isChanged } = original
-    const reading = await orUndefined(() => this.#serdes.read(topic, this.#part, bytes, this.#record.headers))
     // A record from another cluster may have the id of another schema, and then is written anew.
     if (!isChanged && !this.#isReadAsBefore(reading, bytes)) return this.#by(target, this.#input())
     const stays = target === undefined || topic === this.#topic || (await this.#isLike(reading, target))
@@ -213,9 +252,6 @@ class PartEncoder {
     return this.#with(inFront > 0 ? Buffer.concat([bytes.subarray(0, inFront), payload]) : payload.subarray(-inFront))
   }
 }
-
-const fileEncoder = (format: LoadedFile) => (json: Json) =>
-  schemaOfFile(format).encode(json, { bare: { message: format.message } })
 
 const orUndefined = <T>(read: () => Promise<T>): Promise<T | undefined> =>
   read().catch((error) => (error instanceof ValueError ? undefined : Promise.reject(error)))

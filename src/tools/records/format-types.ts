@@ -17,9 +17,9 @@ export interface SubjectFormat {
 
 /** Protobuf or Avro without a schema id. */
 export interface FileFormat {
-  /** A `.proto` or `.avsc` file. */
+  /** A `.proto` or `.avsc` file, or a descriptor set of Protobuf. */
   readonly file: string
-  /** The Protobuf message. It may be left out if the file has only one. */
+  /** The Protobuf message or the Avro record. It may be left out if the file has only one. */
   readonly message?: string | undefined
   /** Folders in which imports are searched, before those that hold the file. */
   readonly imports?: readonly string[] | undefined
@@ -27,8 +27,8 @@ export interface FileFormat {
 
 export type Format = PlainFormat | SubjectFormat | FileFormat
 
-/** The hash that places a key: that of Kafka's Java client and kafkajs, of librdkafka, or of Sarama. */
-export type Partitioner = 'murmur2' | 'crc32' | 'fnv1a'
+/** The hash that places a key: that of Kafka's Java client and kafkajs, of librdkafka, of Sarama, or of kafkajs's LegacyPartitioner. */
+export type Partitioner = 'murmur2' | 'crc32' | 'fnv1a' | 'kafkajs-legacy'
 
 export interface TopicFormats {
   readonly key?: Format | undefined

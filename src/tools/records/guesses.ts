@@ -1,13 +1,26 @@
 // Guesses what bytes mean if the user has stated no format.
 import { isUtf8 } from 'node:buffer'
+import { count } from '../../base/words.ts'
 import type { RecordPart } from '../../registry/records/framing.ts'
 import { hasControls, integerOf } from './appearance.ts'
 
+/** The one rule by which the console, the reports and the findings tell binary data from text. */
 export const isBinary = (bytes: Buffer): boolean => !isUtf8(bytes) || hasControls(bytes.toString('latin1'))
 
 /** Returns the integer that is shown for binary data of 4 or 8 bytes. Returns undefined for any other data. */
 export const shownInteger = (bytes: Buffer): bigint | undefined =>
   (bytes.length === 4 || bytes.length === 8) && isBinary(bytes) ? integerOf(bytes) : undefined
+
+const SHOWN_HEX_BYTES = 16
+
+/** Shows binary data in a line of text, as the console does: as an integer, or else in hex. Returns undefined for text. */
+export function binaryText(bytes: Buffer): string | undefined {
+  if (!isBinary(bytes)) return undefined
+  const integer = integerOf(bytes)
+  if (integer !== undefined) return `${integer} (int${8 * bytes.length})`
+  const rest = bytes.length > SHOWN_HEX_BYTES ? '...' : ''
+  return `0x${bytes.toString('hex', 0, SHOWN_HEX_BYTES)}${rest} (${count(bytes.length, 'byte')})`
+}
 
 /**
  * Guesses whether a key or value that failed to decode is just a binary int32 or int64. Small integers get mistaken for

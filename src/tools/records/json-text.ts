@@ -131,6 +131,6 @@ function lossOf(value: unknown): string | undefined {
   // Unlike `instanceof`, the tag is the same in each context of node:vm, as under Jest.
   const kind = Object.prototype.toString.call(value).slice('[object '.length, -1)
   const hasHiddenContent = Symbol.iterator in value || Symbol.asyncIterator in value || OPAQUE.includes(kind)
-  if (!hasHiddenContent || kind === 'String' || Object.keys(value).length > 0) return undefined
+  if (!hasHiddenContent || kind === 'String' || kind === 'Uint8Array' || Object.keys(value).length > 0) return undefined
   return `${/^[AEIO]/.test(kind) ? 'an' : 'a'} ${kind}, of which JSON keeps nothing: convert it first`
 }

@@ -5,7 +5,8 @@ import { isObject } from '../../base/json/value.ts'
 import { nearestName } from '../../base/nearest-name.ts'
 import { SchemaError, ValueError } from '../../registry/formats/schema.ts'
 import type { Partitioner } from './format-types.ts'
-import { loadSchemaFile, type SchemaFiles } from './schema-file.ts'
+import { loadSchemaFile } from './schema-file.ts'
+import type { SchemaFiles } from './schema-imports.ts'
 import { covers, PLAIN_FORMATS, type StatedFormat, type StatedFormats, type StatedTopic } from './stated-formats.ts'
 
 export class FormatsError extends ExpectedError {
@@ -13,6 +14,11 @@ export class FormatsError extends ExpectedError {
 }
 
 type Fields = Readonly<Record<string, unknown>>
+
+interface Loader {
+  readonly files: SchemaFiles
+  warn(problem: string): void
+}
 
 const TOPIC_PATTERN = /^(?:[\w.-]{1,249}\*?|\*)$/
 /** What other tools call these formats. */
@@ -31,25 +37,25 @@ const shown = (value: unknown): string =>
   (typeof value === 'string' ? JSON.stringify(value) : isObject(value) ? 'an object' : String(value)).slice(0, 80)
 
 /** @throws FormatsError that names the topic and the field */
-export function readFormats(given: unknown, files: SchemaFiles): StatedFormats {
+export function readFormats(given: unknown, loader: Loader): StatedFormats {
   if (!isObject(given) || Symbol.iterator in given)
     throw new FormatsError('expected an object with the names of topics, such as {"orders":{"key":"long"}}')
-  const own = Object.entries(given).map(([name, entry]) => [name, topicOf(name, entry, files)] as const)
+  const own = Object.entries(given).map(([name, entry]) => [name, topicOf(name, entry, loader)] as const)
   const patterns = own.filter(([name]) => name.endsWith('*')).sort(([one], [other]) => one.length - other.length)
   const inherited = (name: string) =>
     patterns.flatMap(([pattern, stated]) => (covers(pattern, name.replace(/\*$/, '')) ? stated : []))
   return new Map(own.map(([name, stated]) => [name, Object.assign({}, ...inherited(name), stated)]))
 }
 
-function topicOf(name: string, entry: unknown, files: SchemaFiles): StatedTopic {
+function topicOf(name: string, entry: unknown, loader: Loader): StatedTopic {
   if (!TOPIC_PATTERN.test(name))
     throw new FormatsError(`${shown(name)} is not the name of a topic; a * may only stand at the end`)
   const fields = fieldsOf(`topic ${name}`, entry, ['key', 'value', 'partitioner'], '{"value":"json"}')
   const { key, value, partitioner } = fields
   const place = (field: string) => `topic ${name}, ${field}`
   return {
-    ...(key !== undefined && { key: formatOf(place('key'), key, files) }),
-    ...(value !== undefined && { value: formatOf(place('value'), value, files) }),
+    ...(key !== undefined && { key: formatOf(place('key'), key, loader) }),
+    ...(value !== undefined && { value: formatOf(place('value'), value, loader) }),
     ...(partitioner !== undefined && {
       partitioner: choiceOf(place('partitioner'), partitioner, Object.keys(PARTITIONERS) as Partitioner[]),
     }),
@@ -74,8 +80,8 @@ function choiceOf<Name extends string>(place: string, given: unknown, known: rea
   throw new FormatsError(`${place}: ${shown(given)} is not known; ${hintOf(String(given), known, 'choose one of')}`)
 }
 
-function formatOf(place: string, given: unknown, files: SchemaFiles): StatedFormat {
-  if (typeof given === 'string' && /^(?:avro|proto(?:buf)?)$|\.(?:avsc|proto)$/i.test(given))
+function formatOf(place: string, given: unknown, { files, warn }: Loader): StatedFormat {
+  if (typeof given === 'string' && /^(?:avro|proto(?:buf)?)$|\.(?:avsc|proto|binpb|desc)$/i.test(given))
     throw new FormatsError(`${place}: write {"file":"order.proto"} for a file, or {"subject":"orders-value"}`)
   if (!isObject(given)) return choiceOf(place, given, PLAIN_FORMATS)
   const fields = fieldsOf(place, given, ['subject', 'version', 'file', 'imports', 'message'], '')
@@ -90,7 +96,9 @@ function formatOf(place: string, given: unknown, files: SchemaFiles): StatedForm
   if (!Array.isArray(imports ?? [])) throw new FormatsError(`${place}: imports must be a list of folders`)
   const folders = ((imports ?? []) as unknown[]).map((folder) => textOf(place, 'imports', folder ?? '')!)
   try {
-    return loadSchemaFile({ file: file!, message, imports: folders }, files)
+    return loadSchemaFile({ file: file!, message, imports: folders }, files, (problem) =>
+      warn(`${place}: ${file}: ${problem}`),
+    )
   } catch (cause) {
     if (!(cause instanceof SchemaError || cause instanceof ValueError)) throw cause
     throw new FormatsError(`${place}: ${file}: ${cause.message}`, { cause })

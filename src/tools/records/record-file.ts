@@ -16,6 +16,8 @@ const NEEDS_EXACT_PARSER = /\d[.eE]|\d{16}|-0[\s,\]}]|[{,]\s*"(?:\d|\\u003)/
  */
 export interface PlacedRecord extends NewRecord {
   readonly place: string
+  /** Set by the encoder for an edited copy that lacks hidden data of its original. The writer must say it first. */
+  readonly loss?: string
 }
 
 /**

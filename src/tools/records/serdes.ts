@@ -1,18 +1,18 @@
 // Decides what the bytes of a key or value mean. The console, the commands, seeds and the controls all ask here.
 import type { RecordHeader } from '../../../protocol/records/record.ts'
 import { type Json, printJson } from '../../base/json/value.ts'
-import { printBounded } from '../../registry/formats/json.ts'
-import { parseTexts, type SchemaTexts } from '../../registry/formats/parse.ts'
-import { type Schema, type SchemaType, ValueError } from '../../registry/formats/schema.ts'
+import { type Schema, ValueError } from '../../registry/formats/schema.ts'
 import { RecordCodec } from '../../registry/records/codec.ts'
-import { type RecordPart, type SchemaName, unframe } from '../../registry/records/framing.ts'
+import { type RecordPart, unframe } from '../../registry/records/framing.ts'
 import type { SchemaLookup } from '../../registry/records/lookup.ts'
 import { encodePart } from './encode.ts'
 import type { PlainFormat, SubjectFormat } from './format-types.ts'
 import { PLAIN } from './plain-formats.ts'
-import { type ReadPart, withLargeDoubles } from './read-parts.ts'
+import type { ReadPart } from './read-parts.ts'
+import { exactTextOf, jsonTextOf, type Reading } from './readings.ts'
 import type { PlacedRecord } from './record-file.ts'
 import type { Encoding } from './record-json.ts'
+import { schemaOfFile } from './schema-file.ts'
 import {
   formatName,
   isFile,
@@ -25,23 +25,6 @@ import {
   statedOf,
 } from './stated-formats.ts'
 
-/** A key or value that has been decoded. */
-export interface Reading {
-  /** Every number is exact. The format `bytes` gives Base64. */
-  readonly json: Json
-  /** The format that has decoded it. Undefined if none is stated, and a schema id has led to the schema. */
-  readonly format: StatedFormat | undefined
-  /** The schema in the registry, if the bytes or a header name one. */
-  readonly schema?: SchemaName | undefined
-  readonly type?: SchemaType | undefined
-  /** The full name of the Protobuf message. With a schema id, undefined stands for the first of the schema. */
-  readonly message?: string | undefined
-  /** What a reader should know although the bytes were decoded, as a sentence about "it". */
-  readonly note?: string | undefined
-  /** True for Protobuf whose schema id is not followed by the indexes of its message. */
-  readonly hasNoIndexes?: boolean | undefined
-}
-
 export interface SerdesOptions {
   /** Decodes Avro's dates and times to ISO 8601 text. */
   readonly timesAsText?: boolean | undefined
@@ -49,28 +32,19 @@ export interface SerdesOptions {
   readonly registryHint?: string | undefined
 }
 
-const parsedFiles = new WeakMap<SchemaTexts, Schema>()
-
-export function schemaOfFile({ texts }: LoadedFile): Schema {
-  if (!parsedFiles.has(texts)) parsedFiles.set(texts, parseTexts(texts))
-  return parsedFiles.get(texts)!
+function noted(reading: Reading): Reading {
+  const { note, hidden } = reading
+  if (hidden === undefined) return reading
+  return { ...reading, note: `${note === undefined ? 'it' : `${note}. It also`} has data that is not shown: ${hidden}` }
 }
 
-/** Returns the JSON text of a reading. @throws ValueError if it is too long */
-export const jsonTextOf = ({ json }: Pick<Reading, 'json'>): string =>
-  printBounded(json, (problem) => new ValueError(`the value ${problem}`))
-
-/** Returns the JSON text that a test gets, in which a large double differs from a whole number. */
-export function exactTextOf(reading: Reading): string {
-  const text = jsonTextOf(reading)
-  return /\d{16}/.test(text) ? jsonTextOf({ json: withLargeDoubles(reading.json) }) : text
-}
-
-/** Returns a reading as a person sees it and types it: JSON, but text, a UUID and NaN without quotes. */
-export function shownTextOf(reading: Pick<Reading, 'json' | 'format'>): string {
-  const { json, format } = reading
-  const isBare = format === 'text' || format === 'uuid' || format === 'double'
-  return isBare && typeof json === 'string' ? json : jsonTextOf(reading)
+/** Names the encodings of the Avro specification that put more than a schema id in front of the data. */
+function avroEnvelopeOf(bytes: Buffer): string | undefined {
+  const start = bytes.toString('latin1', 0, 4)
+  const isSingle = start.startsWith('\xc3\x01') && bytes.length >= 10
+  if (!isSingle && start !== 'Obj\x01') return undefined
+  const what = isSingle ? "has Avro's single-object encoding" : 'is an Avro container file'
+  return `it ${what}, which no format reads. In a test, give defineTopic a codec`
 }
 
 /** The methods throw a ValueError for a key or value that does not fit. Its message does not name the record. */
@@ -115,17 +89,16 @@ export class Serdes {
     if (bytes === null || (format === undefined && this.#codec === undefined)) return undefined
     if (typeof format === 'string') return { json: this.decoderOf(format)(bytes), format }
     if (isFile(format)) {
-      let note: string | undefined
-      const json = this.decoderOf(format, (said) => (note = said))(bytes)
-      return { json, format, type: format.texts.type, message: format.message, note }
+      let hidden: string | undefined
+      const json = this.decoderOf(format, (what) => (hidden = what))(bytes)
+      return noted({ json, format, type: format.texts.type, message: format.message, hidden })
     }
     const framed = unframe(bytes, headers, part)
     if (framed !== undefined)
-      return { ...(await this.codec.read(framed.name, framed.payload)), format, schema: framed.name }
+      return noted({ ...(await this.codec.read(framed.name, framed.payload)), format, schema: framed.name })
     if (format === undefined) return undefined
-    throw new ValueError(
-      `it has no schema id, although its format is the subject ${format.subject}; for such records, state a file`,
-    )
+    const hint = avroEnvelopeOf(bytes) ?? 'for such records, state a file'
+    throw new ValueError(`it has no schema id, although its format is the subject ${format.subject}; ${hint}`)
   }
 
   /**
@@ -157,10 +130,10 @@ export class Serdes {
   }
 
   /** Returns a function that decodes many keys or values. For those with a schema id, `codec.decoderOf` gives it. */
-  decoderOf(format: PlainFormat | LoadedFile, onNote?: (note: string) => void): (bytes: Buffer) => Json {
+  decoderOf(format: PlainFormat | LoadedFile, onHidden?: (what: string) => void): (bytes: Buffer) => Json {
     const schema = isFile(format) ? schemaOfFile(format) : undefined
     const bare = isFile(format) ? { message: format.message } : undefined
-    const options = { bare, timesAsText: this.#options.timesAsText, onNote }
+    const options = { bare, timesAsText: this.#options.timesAsText, onHidden }
     const { decode } = schema
       ? { decode: (bytes: Buffer) => schema.decode(bytes, options) }
       : PLAIN[format as PlainFormat]
@@ -169,8 +142,10 @@ export class Serdes {
         return decode(bytes)
       } catch (cause) {
         if (!(cause instanceof ValueError)) throw cause
-        const hint = schema && bytes[0] === 0 && bytes[1] === 0 ? '; if it has a schema id, state a subject' : ''
-        throw new ValueError(`it does not fit the format ${formatName(format)}: ${cause.message}${hint}`, { cause })
+        const mayHaveId = schema && bytes[0] === 0 && bytes[1] === 0
+        const hint = mayHaveId ? 'if it has a schema id, state a subject' : avroEnvelopeOf(bytes)
+        const problem = hint === undefined ? cause.message : `${cause.message}; ${hint}`
+        throw new ValueError(`it does not fit the format ${formatName(format)}: ${problem}`, { cause })
       }
     }
   }

@@ -11,7 +11,7 @@ export interface LoadedFile {
   /** The name of the file without its folder, which a client of the console must not learn. */
   readonly file: string
   readonly texts: SchemaTexts
-  /** The full name of the message, if the file is Protobuf. */
+  /** The full name of the Protobuf message, or of the Avro record if one was chosen. */
   readonly message: string | undefined
 }
 

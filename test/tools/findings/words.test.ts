@@ -5,7 +5,7 @@ t.test('text is quoted, and other bytes are shown in hex with their size', async
   const shown = (value: Buffer) => contentsText({ key: null, value }).replace('the key null and the value ', '')
   t.equal(shown(Buffer.from('Müller\n')), '"Müller\\n"')
   t.equal(shown(Buffer.alloc(101, 'a')), `"${'a'.repeat(100)}"...`)
-  t.equal(shown(Buffer.from([0, 0, 0, 17])), '0x00000011 (4 bytes)')
+  t.equal(shown(Buffer.from([0, 0, 0, 17])), '17 (int32)')
   t.equal(shown(Buffer.alloc(1200, 0x83)), `0x${'83'.repeat(16)}... (1,200 bytes)`)
 })
 

@@ -1,4 +1,6 @@
 import { join } from 'node:path'
+import fc from 'fast-check'
+import kafkajs from 'kafkajs'
 import t from 'tap'
 import { parseExactJson } from '../../../src/base/json/parse.ts'
 import { printJson } from '../../../src/base/json/value.ts'
@@ -8,7 +10,7 @@ import { PLAIN } from '../../../src/tools/records/plain-formats.ts'
 import { partitionOf, statedOf } from '../../../src/tools/records/stated-formats.ts'
 
 const SHOP = 'test/fixtures/formats/shop/shop.proto'
-const load = (formats: unknown) => loadFormats(formats, 'formats')
+const load = (formats: unknown) => loadFormats(formats, 'formats', () => {})
 const json = (text: string) => parseExactJson(text, { maxDepth: 9, fail: (problem) => new Error(problem) })
 
 t.test('a topic has what its name states, and the rest from the nearest names with a star', async (t) => {
@@ -120,4 +122,15 @@ t.test('each partitioner has the hash of its client', async (t) => {
   t.equal(of('crc32', '123456789'), 0xcbf43926 % 1000)
   t.equal(of('fnv1a', 'foobar'), (2 ** 32 - 0xbf9cf968) % 1000)
   t.equal(of('fnv1a', 'ab'), 0x4d2505ca % 1000)
+})
+
+t.test("kafkajs-legacy places each key as kafkajs's LegacyPartitioner does", async (t) => {
+  const theirs = kafkajs.Partitioners.LegacyPartitioner()
+  const partitionMetadata = Array(997).fill({ leader: 1 })
+  const property = fc.property(fc.uint8Array({ maxLength: 40, size: 'max' }), (bytes) => {
+    const key = Buffer.from(bytes)
+    const expected = theirs({ topic: 'a', partitionMetadata, message: { key, value: null } })
+    return partitionOf({ partitioner: 'kafkajs-legacy' }, key, 997) === expected
+  })
+  t.doesNotThrow(() => fc.assert(property, { numRuns: 500 }))
 })

@@ -211,6 +211,9 @@ class Encoder {
     // branches last, so that a plain string branch is preferred.
     const rank = (type: AvroType) => Number(isTime(type) || type.kind === 'long' || (isFloat(type) && !isDefault))
     if (typeof value === 'string') plain.sort((a, b) => rank(a.type) - rank(b.type))
+    // A printed Uint8Array looks like a map, and an empty one like a record too. Those branches come before bytes.
+    const isForBytes = ({ kind }: AvroType) => Number(kind === 'bytes' || kind === 'fixed')
+    if (isObject(value) && value.type !== 'Buffer') plain.sort((a, b) => isForBytes(a.type) - isForBytes(b.type))
     const [only, ...others] = isObject(value) && !isDefault ? Object.entries(value) : []
     this.#budget.spend(others.length)
     const named = plain

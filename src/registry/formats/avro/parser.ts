@@ -56,6 +56,11 @@ export class AvroParser {
   /** All named types that the schema being parsed declares, by full name. */
   #declarations = new Map<string, Declaration>()
 
+  /** The named types of all parsed schemas. */
+  get types(): ReadonlyMap<string, NamedType> {
+    return this.#types
+  }
+
   parse(text: string): { type: AvroType; declared: ReadonlySet<string> } {
     const json = parseAvroJson(text, this.#lines)
     this.#declared = new Set()

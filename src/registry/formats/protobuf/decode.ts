@@ -1,23 +1,24 @@
 // Turns the bytes of a message into Protobuf's JSON form. Protobuf-ES would build a message first, which takes several
 // times as long, and gives up the whole value for one `Any` of an unknown type. It still reads the rarer constructs.
 import type { DescField, DescMessage, Registry } from '@bufbuild/protobuf'
+import type { ReflectMessage } from '@bufbuild/protobuf/reflect'
 import { shortestFloat } from '../../../base/json/numbers.ts'
 import { timeText } from '../avro/times.ts'
 import { isObject, type Json, type JsonObject, shortened } from '../json.ts'
 import { ValueError } from '../schema.ts'
-import { SCALAR_NAMES } from './descriptors.ts'
+import { hasDefault, SCALAR_NAMES } from './descriptors.ts'
+import { ANY } from './hidden.ts'
 import { withFieldNumbers } from './json-numbers.ts'
 import { pb } from './library.ts'
 import { Wire, wireOf } from './wire.ts'
 
 /** The value of Protobuf's enum constant `FeatureSet.FieldPresence.IMPLICIT`. */
 const IMPLICIT = 2
-const ANY = 'google.protobuf.Any'
 const TIMESTAMP = 'google.protobuf.Timestamp'
 /** The seconds of the years 1 to 9999. */
 const [MIN_SECONDS, MAX_SECONDS] = [-62_135_596_800, 253_402_300_799]
 const WHOLE_SECONDS = { form: 'local', digits: 0 } as const
-const OWN_JSON_FORM = /^google\.protobuf\.(?:Any|Timestamp|Duration|FieldMask|Struct|ListValue|\w*Value)$/
+export const OWN_JSON_FORM = /^google\.protobuf\.(?:Any|Timestamp|Duration|FieldMask|Struct|ListValue|\w*Value)$/
 
 /** A field, or the key or value of a map entry. */
 interface Slot {
@@ -125,7 +126,28 @@ function slotOf(field: DescField, index: number, fields: readonly DescField[]): 
     return { ...own, kind: 'map', entry: { slots, byNumber: new Map(slots.map((slot) => [slot.index + 1, slot])) } }
   }
   const rivals = field.oneof?.fields.filter((other) => other !== field).map((other) => fields.indexOf(other)) ?? []
+  if (hasDefault(field)) return { ...own, absent: defaultOf(field) }
   return { ...own, rivals, absent: field.presence === IMPLICIT ? own.absent : undefined }
+}
+
+function defaultOf(field: DescField): Json | undefined {
+  if (field.fieldKind === 'enum') return field.enum.value[field.getDefaultValue()!]?.jsonName
+  const value = field.fieldKind === 'scalar' ? field.getDefaultValue() : undefined
+  if (typeof value === 'object') return Buffer.from(value).toString('base64')
+  if (typeof value !== 'number') return typeof value === 'bigint' ? String(value) : value
+  return finite(SCALAR_NAMES.get(field.scalar!) === 'float' ? shortestFloat(Math.fround(value)) : value)
+}
+
+/** Sets each absent field that declares a default, since the library's JSON would leave it out. */
+function setDefaults(message: ReflectMessage): void {
+  for (const field of message.fields) {
+    if (field.fieldKind === 'scalar' || field.fieldKind === 'enum') {
+      if (hasDefault(field) && !message.isSet(field)) message.set(field, field.getDefaultValue())
+    } else if (field.message !== undefined && message.isSet(field)) {
+      const inner = field.fieldKind === 'message' ? [message.get(field)] : message.get(field).values()
+      for (const one of inner) setDefaults(one as ReflectMessage)
+    }
+  }
 }
 
 /** For each slot: a scalar, the items of a list, the entries of a map, or where the parts of a message begin and end. */
@@ -233,7 +255,11 @@ class Reader {
     const registry = this.#registry
     const options = { registry, useProtoFieldName: true, alwaysEmitImplicit: true }
     try {
-      const json = asValueError(() => pb().toJson(type, pb().fromBinary(type, bytes), options) as Json)
+      const json = asValueError(() => {
+        const message = pb().fromBinary(type, bytes)
+        if (!OWN_JSON_FORM.test(type.typeName)) setDefaults(pb().reflect(type, message, false))
+        return pb().toJson(type, message, options) as Json
+      })
       return withFieldNumbers(json, type, registry, (number, scalar) =>
         scalar === 'float' ? shortestFloat(Number(number)) : number,
       )

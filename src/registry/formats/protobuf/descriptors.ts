@@ -1,4 +1,4 @@
-import type { DescMessage, Message } from '@bufbuild/protobuf'
+import type { DescExtension, DescField, DescMessage, Message } from '@bufbuild/protobuf'
 import type { DescriptorProto, FieldDescriptorProto, FileDescriptorProto } from '@bufbuild/protobuf/wkt'
 import { atLine } from '../json.ts'
 import { SchemaError } from '../schema.ts'
@@ -96,6 +96,10 @@ export const mapEntryName = (field: string): string => `${jsonNameOf(`_${field}`
  * Protobuf-ES makes an unset property inherit its default from the prototype.
  */
 export const has = (field: FieldDescriptorProto, key: keyof FieldDescriptorProto): boolean => Object.hasOwn(field, key)
+
+/** Whether a field declares the value that it has while it is not set, as `[default = 5]` does. */
+export const hasDefault = (field: DescField | DescExtension): boolean =>
+  has(field.proto, 'defaultValue') && field.oneof === undefined
 
 /**
  * Returns whether a field belongs to a `oneof` that the schema declares. The synthetic oneof that represents a proto3

@@ -37,8 +37,8 @@ export const isSerialized = (text: string): boolean => /^[A-Za-z0-9+/]+={0,2}$/.
 export type LoadedFile = ParsedFile & LinkedFile & { readonly registry: FileRegistry }
 
 /** Parses a schema, given as `.proto` text or as a descriptor in Base64, together with the files that it imports. */
-export function loadFile(text: string, dependencies: readonly Dependency[]): LoadedFile {
-  const files = new Files(dependencies)
+export function loadFile(text: string, dependencies: readonly Dependency[], isOnlyForData = false): LoadedFile {
+  const files = new Files(dependencies, isOnlyForData)
   const parsed = files.parse(text)
   const visible = files.add(FILE_NAME, parsed, [])
   const names = files.names(usesMetaOptions(text, parsed) ? [...visible, files.metaFile()] : visible)
@@ -66,13 +66,19 @@ class Files {
   /** Maps the path of each file to the files that an importer can see: the file itself and its public imports. */
   readonly #exported = new Map<string, readonly string[]>()
 
-  constructor(dependencies: readonly Dependency[]) {
+  readonly #isOnlyForData: boolean
+
+  constructor(dependencies: readonly Dependency[], isOnlyForData: boolean) {
+    this.#isOnlyForData = isOnlyForData
     this.#references = new Map(dependencies.map((each) => [each.name, each]))
   }
 
   parse(text: string): ParsedFile {
     if (text.trim() === '') throw new SchemaError('the schema is empty')
-    return isSerialized(text) ? { file: readDescriptor(text), options: [] } : parseProto(text, this.#budget)
+    const parsed = isSerialized(text) ? { file: readDescriptor(text), options: [] } : parseProto(text, this.#budget)
+    if (!this.#isOnlyForData) return parsed
+    parsed.file.service = []
+    return { ...parsed, options: parsed.options.filter(({ name }) => !name.some((part) => part.startsWith('('))) }
   }
 
   names(files: readonly string[]): Names {
@@ -104,7 +110,9 @@ class Files {
     if (new Set(imports).size < imports.length) throw new SchemaError('a file is imported twice')
     for (const option of options.filter((each) => !isCustom(each))) applyOption(option)
     this.#declarations.add(file)
-    linkFile(file, this.names(visible))
+    const names = this.names(visible)
+    if (this.#isOnlyForData) file.extension = file.extension.filter((one) => extendsData(one, file.package, names))
+    linkFile(file, names)
     this.#files.push(file)
     const passedOn = [...new Set(file.publicDependency)].flatMap(
       (index) => this.#exported.get(file.dependency[index]!) ?? [],
@@ -140,6 +148,10 @@ class Files {
     }
   }
 }
+
+/** Returns false for an extension that declares an option, or that extends a message of a missing import. */
+const extendsData = ({ extendee }: FileDescriptorProto['extension'][number], scope: string, names: Names): boolean =>
+  !(names.resolve(extendee, scope)?.startsWith('google.protobuf.') ?? true)
 
 function readDescriptor(base64: string): FileDescriptorProto {
   const bytes = Buffer.from(base64, 'base64')

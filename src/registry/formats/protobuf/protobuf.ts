@@ -27,11 +27,11 @@ export class ProtobufSchema implements Schema {
   readonly #linked: LoadedFile
   readonly #file: DescFile
 
-  constructor(source: string, dependencies: readonly Dependency[]) {
+  constructor(source: string, dependencies: readonly Dependency[], isOnlyForData = false) {
     // Convert a binary descriptor to `.proto` text, the form that the registry stores. That text is then parsed like
     // any other, to make sure that it is valid.
-    const text = isSerialized(source) ? print(loadFile(source, dependencies)) : source
-    const linked = loadFile(text, dependencies)
+    const text = isSerialized(source) ? print(loadFile(source, dependencies, isOnlyForData)) : source
+    const linked = loadFile(text, dependencies, isOnlyForData)
     // Leave line numbers out of error messages if the client sent a binary descriptor. The numbers would refer to
     // generated `.proto` text that the client has never seen.
     this.#linked = text === source ? linked : { ...linked, lines: new Map() }

@@ -1,11 +1,13 @@
-import type { DescFile, DescMessage, JsonValue, Registry } from '@bufbuild/protobuf'
+import type { DescFile, DescMessage, FileRegistry, JsonValue, Registry } from '@bufbuild/protobuf'
 import { fitsDouble, wholeOf } from '../../../base/json/numbers.ts'
 import { lookAlike } from '../../../base/nearest-name.ts'
 import { isList, isObject, type Json, type JsonNumber, shortened, shown } from '../json.ts'
 import type { Budget } from '../limits.ts'
-import { type DecodeOptions, type EncodeOptions, type PayloadOptions, ValueError } from '../schema.ts'
+import { type DecodeOptions, type Edited, type EncodeOptions, type PayloadOptions, ValueError } from '../schema.ts'
 import { valueBudget } from '../tasks.ts'
 import { asValueError, decodeMessage } from './decode.ts'
+import { joinEdit, withOpenEnums } from './edit.ts'
+import { hiddenIn, occurrencesIn } from './hidden.ts'
 import { indexesOf, messagesAt, readIndexes, writeIndexes } from './indexes.ts'
 import { withFieldNumbers } from './json-numbers.ts'
 import { pb } from './library.ts'
@@ -70,11 +72,10 @@ function withoutIndexes(file: DescFile, registry: Registry, payload: Buffer): De
 }
 
 /** Like `indexedMessage`, but also takes a payload that lacks the indexes. */
-export function messageOfPayload(file: DescFile, registry: Registry, payload: Buffer, options: DecodeOptions) {
+export function messageOfPayload(file: DescFile, registry: Registry, payload: Buffer, options: PayloadOptions) {
   if (options.bare !== undefined) {
     const type = messageNamed(file, registry, options.bare.message, true)
-    if (!checkWire(type, payload, valueBudget(), registry))
-      options.onNote?.(`it has fields that ${type.typeName} lacks, which are left out`)
+    checkWire(type, payload, valueBudget(), registry)
     return { type, bytes: payload }
   }
   try {
@@ -92,18 +93,36 @@ export function messageOfPayload(file: DescFile, registry: Registry, payload: Bu
  */
 export function decodePayload(file: DescFile, registry: Registry, payload: Buffer, given: DecodeOptions): Json {
   const { type, bytes } = messageOfPayload(file, registry, payload, given)
-  return decodeMessage(type, registry, bytes)
+  const json = decodeMessage(type, registry, bytes)
+  const hidden = given.onHidden && asValueError(() => hiddenIn(type, occurrencesIn(bytes), registry, type.name))
+  if (hidden !== undefined) given.onHidden!(shortened(hidden, 300))
+  return json
 }
 
-export function encodePayload(file: DescFile, registry: Registry, value: Json, options: EncodeOptions): Buffer {
+export function encodePayload(file: DescFile, registry: FileRegistry, value: Json, options: EncodeOptions): Buffer {
   const { bare, counting = 'withoutMapEntries' } = options
   const type = messageNamed(file, registry, (bare ?? options).message, bare !== undefined)
   let widest = 0
   for (const each of registry) if (each.kind === 'message') widest = Math.max(widest, each.fields.length)
   checkValue(value, valueBudget(), 4 + (widest >> 2))
   const json = withFieldNumbers(value, type, registry, forLibrary) as JsonValue
-  const bytes = asValueError(() => pb().toBinary(type, fromJsonWithUnknownAny(type, json, registry)))
-  return Buffer.concat(bare ? [bytes] : [writeIndexes(indexesOf(type, counting)), bytes])
+  const { edited } = options
+  const types = edited === undefined ? registry : withOpenEnums(registry)
+  const writing = types.getMessage(type.typeName)!
+  const fresh = Buffer.from(asValueError(() => pb().toBinary(writing, fromJsonWithUnknownAny(writing, json, types))))
+  const bytes = edited === undefined ? fresh : withOriginal(file, registry, type, fresh, edited)
+  return bare ? bytes : Buffer.concat([writeIndexes(indexesOf(type, counting)), bytes])
+}
+
+function withOriginal(file: DescFile, registry: Registry, type: DescMessage, fresh: Buffer, edited: Edited): Buffer {
+  checkWire(type, fresh, valueBudget(), registry)
+  const unknown = hiddenIn(type, occurrencesIn(fresh), registry, type.name)
+  if (unknown !== undefined) throw new ValueError(`it has ${shortened(unknown, 300)}`)
+  const original = messageOfPayload(file, registry, edited.payload, edited)
+  if (original.type !== type) return fresh
+  const { bytes, dropped } = asValueError(() => joinEdit(type, registry, original.bytes, fresh))
+  edited.onJoined(dropped && shortened(dropped, 300))
+  return bytes
 }
 
 /** Indexes can name only a message of the file itself. Without them, one of an import is allowed too. */

@@ -7,7 +7,8 @@ import type { SchemaName } from '../../../registry/records/framing.ts'
 import { hex, shownText } from '../../records/appearance.ts'
 import { isBinary, shownInteger } from '../../records/guesses.ts'
 import { hasVariableDecimals, withVariableDecimals } from '../../records/kafka-connect.ts'
-import { type Serdes, shownTextOf } from '../../records/serdes.ts'
+import { shownTextOf } from '../../records/readings.ts'
+import type { Serdes } from '../../records/serdes.ts'
 import { isFile, type StatedFormat } from '../../records/stated-formats.ts'
 
 /**

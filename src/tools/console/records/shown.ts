@@ -3,7 +3,8 @@ import type { RecordHeader } from '../../../../protocol/records/record.ts'
 import type { RecordPart } from '../../../registry/records/framing.ts'
 import { isPlainInteger } from '../../records/guesses.ts'
 import { connectPayloadOf } from '../../records/kafka-connect.ts'
-import { jsonTextOf, type Reading, type Serdes, shownTextOf } from '../../records/serdes.ts'
+import { jsonTextOf, type Reading, shownTextOf } from '../../records/readings.ts'
+import type { Serdes } from '../../records/serdes.ts'
 import { formatName, isFile, isSubject, type StatedFormat } from '../../records/stated-formats.ts'
 import type { Data, ShownRecord } from '../answers.ts'
 import { originsOf } from '../dead-letters.ts'
@@ -112,6 +113,7 @@ async function decoded({ serdes, view }: Source, reading: Reading, bytes: Buffer
     file: isFile(format) ? format.file : null,
     message,
     hasNoIndexes,
+    hidesData: reading.hidden !== undefined,
     note,
   }
   const plainer = plainerText === text ? null : { kind: 'decimals' as const, ...startOf(plainerText, view) }

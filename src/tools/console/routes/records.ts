@@ -10,7 +10,7 @@ import { check, type TopicMetadata } from '../../client/client.ts'
 import { checkAll } from '../../client/outcomes.ts'
 import { ACKS, produceBatch } from '../../client/produce.ts'
 import { type LedPartition, ledPartitions, NO_LEADER, partitionText } from '../../client/topic-partitions.ts'
-import { parseWithRecords } from '../../records/record-file.ts'
+import { type PlacedRecord, parseWithRecords } from '../../records/record-file.ts'
 import { AS_TEXT, fromRecordJson, type NewRecord, type RecordJson, toRecordJson } from '../../records/record-json.ts'
 import { PARTS, PLAIN_FORMATS } from '../../records/stated-formats.ts'
 import { Found, ShownRecord, Written } from '../answers.ts'
@@ -97,7 +97,7 @@ function headerNamesOf(names: readonly unknown[] = []): readonly string[] {
 }
 
 /** Encodes a record's key and value as the record says, or else by the formats of the topic. */
-async function encoded(call: Call, record: NewRecord): Promise<NewRecord> {
+async function encoded(call: Call, record: NewRecord): Promise<PlacedRecord> {
   for (const part of PARTS) {
     const [given, bytes] = [record.given?.[part], record[part]]
     if (given === undefined || bytes === null) continue
@@ -210,16 +210,22 @@ export const RECORDS = [
       ),
       acks: optional('string', 'all (the default) or leader.'),
       subject: optional('string', 'Encodes the value, which is JSON, by the latest schema of this subject.'),
+      mayDrop: optional('boolean', 'Writes an edited copy although it drops data that its schema does not show.'),
     },
     maxBodyBytes: MAX_RECORD_BODY_BYTES,
     parse: parseWithRecords,
     returns: Written,
-    run: async (call, { record, acks = 'all', subject }) => {
+    run: async (call, { record, acks = 'all', subject, mayDrop = false }) => {
       await ownLoopTurn()
       const level = oneOfTexts('acks', acks, ['all', 'leader']) === 'all' ? ACKS.ALL : ACKS.LEADER
       const read = fromRecordJson(record)
       const value = subject ? { ...(read.given?.value ?? AS_TEXT), subject } : read.given?.value
       const ready = await encoded(call, { ...read, given: { ...read.given, value } })
+      if (ready.loss !== undefined && !mayDrop)
+        throw new HttpError(
+          409,
+          `Nothing was written: ${ready.loss}. Undo that change, or allow the edit to drop data.`,
+        )
       return write(call, await topicOf(call), ready, level)
     },
   }),

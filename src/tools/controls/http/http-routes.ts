@@ -12,17 +12,10 @@ import type { ReadParts } from '../../records/read-parts.ts'
 import { parseWithRecords } from '../../records/record-file.ts'
 import { NO_FORMATS, PARTS, type StatedFormats, type StatedTopic, statedOf } from '../../records/stated-formats.ts'
 import type { ChaosTimeline } from '../chaos-timeline.ts'
-import type {
-  EventSelection,
-  MessageWaitOptions,
-  RecordToProduce,
-  RunningNode,
-  StoredMessage,
-  TestControls,
-} from '../controls.ts'
+import type { EventSelection, RecordToProduce, RunningNode, StoredMessage, TestControls } from '../controls.ts'
 import { memberOf } from '../members.ts'
 import { bigintJsonOf, decodedJsonOf, httpPartsJsonOf, partsJsonOf, recordJsonOf } from '../remote/message-json.ts'
-import type { MessagePages } from '../waits/message-waits.ts'
+import type { MessagePages, PageOptions } from '../waits/message-waits.ts'
 import { CHAOS_ROUTES, type HttpChaos } from './chaos-routes.ts'
 import { ref } from './http-schemas.ts'
 import { TEST_ROUTES, type WithTests } from './test-routes.ts'
@@ -33,10 +26,7 @@ export interface Controlled extends WithTests {
   readonly waitTimeoutMs?: number | undefined
   readonly formats?: StatedFormats
   /** Reads a topic in pages. The console lacks this function, and does not serve the route that needs it. */
-  readonly messagePages?: (
-    topic: string,
-    options: MessageWaitOptions & { decode: Decoding | undefined },
-  ) => Promise<MessagePages>
+  readonly messagePages?: (topic: string, options: PageOptions) => Promise<MessagePages>
   /**
    * Returns the nodes that a test can stop and start. This function is defined only if the whole cluster runs in this
    * process.
@@ -119,7 +109,7 @@ async function readMessages(
   if (!Object.hasOwn(MESSAGE_FORMATS, format))
     throw new TypeError(`format must be text, records or decoded, got ${format}`)
   const [decode, jsonOf] = MESSAGE_FORMATS[format]!
-  const pages = await messagePages!(path.topic, { ...wait, decode })
+  const pages = await messagePages!(path.topic, { ...wait, decode, logsNotes: format === 'decoded' })
   // A record that cannot be decoded must be found before the status is sent.
   if (decode) for await (const _ of pages()) await ownLoopTurn()
   return new PagedList(async function* () {

@@ -3,6 +3,7 @@
 import { lookAlike } from '../../../base/nearest-name.ts'
 import { listed } from '../../../base/words.ts'
 import { clientText } from '../../../clients/identity.ts'
+import { misspeltFormats } from '../../local-cluster/cluster-records.ts'
 import { findGroup, groupsWithMembers } from '../../local-cluster/groups.ts'
 import type { Cause } from '../../local-cluster/waits.ts'
 import { behindText, GroupProgress } from '../application/group-progress.ts'
@@ -47,6 +48,7 @@ export async function observationsOf(
     ...gone.map(goneText),
     ...stalledServices(known),
     ...misdirectedWrites(sources, contents),
+    ...contents.map(({ name, filled }) => (filled.length > 0 ? misspeltFormats(view, name) : undefined)),
     ...(hasWorked ? [] : obstacles),
     ...groups.causes,
     ...events.filter((event) => event.kind === 'began' && event.abandoned).map(({ text }) => text),

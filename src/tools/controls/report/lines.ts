@@ -1,5 +1,5 @@
-import { isUtf8 } from 'node:buffer'
-import { count, printable } from '../../../base/words.ts'
+import { printable } from '../../../base/words.ts'
+import { binaryText } from '../../records/guesses.ts'
 
 const escaped = (char: string): string => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
 
@@ -14,9 +14,9 @@ export function safeLine(text: string, maxLength: number): string {
 export function shownData(bytes: Uint8Array | null, maxLength: number): string {
   if (bytes === null) return 'null'
   if (bytes.length === 0) return '(empty)'
-  if (bytes[0] === 0 || !isUtf8(bytes)) return `(${count(bytes.length, 'byte')})`
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   // No character has more than four bytes.
-  return safeLine(Buffer.from(bytes.subarray(0, 4 * (maxLength + 1))).toString(), maxLength)
+  return binaryText(buffer) ?? safeLine(buffer.toString('utf8', 0, 4 * (maxLength + 1)), maxLength)
 }
 
 export interface Section {

@@ -2,11 +2,11 @@ import type { ComingWrites } from '../../../api/activity/coming-writes.ts'
 import type { RequestLog } from '../../../api/activity/request-log.ts'
 import { clientText } from '../../../clients/identity.ts'
 import type { Partition } from '../../../replica/partition.ts'
-import { canDecode, decodedParts } from '../../local-cluster/cluster-records.ts'
+import { canDecode, decodedParts, misspeltFormats } from '../../local-cluster/cluster-records.ts'
 import { type ClusterView, withRefusal } from '../../local-cluster/cluster-view.ts'
 import { checkOptionNames } from '../../local-cluster/waits.ts'
 import type { Decoding } from '../../records/decode-parts.ts'
-import { decodedMessage } from '../../records/messages.ts'
+import { decodedMessage, placeOf } from '../../records/messages.ts'
 import type { ReadParts } from '../../records/read-parts.ts'
 import type { KnownGroups } from '../application/known-groups.ts'
 import { readElsewhere, writtenElsewhere } from '../application/misdirected.ts'
@@ -41,10 +41,10 @@ export async function messagesOf(
 }
 
 function ensureDecodable(view: ClusterView, topic: string, decoding: Decoding | undefined): void {
-  if (decoding === 'schemas' && !canDecode(view, topic))
-    throw new RangeError(
-      "decoding needs a schema registry or the topic's formats: start with schemaRegistry: true, or with --schema-registry. For JSON, use topic()",
-    )
+  if (decoding !== 'schemas' || canDecode(view, topic)) return
+  const advice =
+    misspeltFormats(view, topic) ?? 'start with schemaRegistry: true, or with --schema-registry. For JSON, use topic()'
+  throw new RangeError(`decoding needs a schema registry or the topic's formats: ${advice}`)
 }
 
 function decoderOf(view: ClusterView, topic: string, decoding: Decoding | false | undefined): Convert {
@@ -82,6 +82,12 @@ async function currentPartitions(view: ClusterView, topic: string): Promise<Part
 /** Reads a topic's committed records from the start, each time that it is called. */
 export type MessagePages = () => AsyncIterable<readonly (readonly [StoredMessage, ReadParts])[]>
 
+export interface PageOptions extends MessageWaitOptions {
+  readonly decode: Decoding | undefined
+  /** Whether the broker warns of what a reader should know, since the caller's format has no place for that. */
+  readonly logsNotes: boolean
+}
+
 /**
  * Like `messagesOf`, or like `waitForMessages` if `count` is given, but keeps only one page of records in memory at a
  * time.
@@ -89,19 +95,28 @@ export type MessagePages = () => AsyncIterable<readonly (readonly [StoredMessage
 export async function messagePages(
   sources: MessageSources,
   topic: string,
-  { count, decode, ...wait }: MessageWaitOptions & { readonly decode: Decoding | undefined },
+  { count, decode, logsNotes, ...wait }: PageOptions,
 ): Promise<MessagePages> {
   const { view } = sources
   ensureDecodable(view, topic, decode)
   const partitions = await (count === undefined
     ? currentPartitions(view, topic)
     : waitForCount(sources, topic, count, wait))
+  let mustWarn = logsNotes
   return async function* () {
     for await (const page of committedPages(partitions)) {
       const parts = decode && (await decodedParts(view, decode, page))
+      if (mustWarn && parts) mustWarn = !warnOfNote(view, page, parts)
       yield page.map((message, at) => [message, parts?.[at] ?? {}] as const)
     }
   }
+}
+
+function warnOfNote(view: ClusterView, page: readonly StoredMessage[], parts: readonly ReadParts[]): boolean {
+  const at = parts.findIndex(({ key, value }) => key?.note ?? value?.note)
+  const part = parts[at]?.key?.note ? 'key' : 'value'
+  if (at >= 0) view.warn(`${placeOf(page[at]!, part)}: ${parts[at]![part]!.note}`)
+  return at >= 0
 }
 
 function waitForCount(sources: MessageSources, topic: string, count: number, options: WaitOptions) {

@@ -1,9 +1,8 @@
-import { isUtf8 } from 'node:buffer'
 import { groupBy } from '../../../base/group-by.ts'
 import { topicConfigs } from '../../client/configs.ts'
 import type { Finding } from '../finding.ts'
 import type { Span, Survey } from '../survey.ts'
-import { count } from '../words.ts'
+import { bytesText, count } from '../words.ts'
 
 const MIN_RECORDS = 1000
 /**
@@ -68,7 +67,7 @@ export async function hotPartitions(survey: Survey): Promise<Finding[]> {
       summary: `Partition ${partition} has ${Math.floor((100 * sizeOf(hot)) / total)}% of the records of topic ${topic}.`,
       evidence: [
         `It has ${count(sizeOf(hot), 'record')}; all ${partitions} partitions together have ${count(total, 'record')}.`,
-        `${same.length} of ${records.length} recent records have the key ${keyText(same[0]!.key!)}.`,
+        `${same.length} of ${records.length} recent records have the key ${bytesText(same[0]!.key!, MAX_KEY_BYTES)}.`,
       ],
       advice:
         'One consumer and one broker do most of the work. Choose a key with more values, or leave the key null (not ' +
@@ -78,10 +77,4 @@ export async function hotPartitions(survey: Survey): Promise<Finding[]> {
     })
   }
   return findings
-}
-
-function keyText(key: Buffer): string {
-  const start = key.subarray(0, MAX_KEY_BYTES)
-  const text = isUtf8(key) ? JSON.stringify(start.toString()) : `0x${start.toString('hex')}`
-  return start.length < key.length ? `${text}...` : text
 }

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { TestBroker } from '../../../api/harness.ts'
+import { start } from '../../../tools/controls/setup.ts'
 import { runCommand } from '../command.ts'
 
 t.test('command-line tools against a running broker', async (t) => {
@@ -110,4 +111,18 @@ t.test('command-line tools against a running broker', async (t) => {
     const args = ['reassign', 'start', '--file', `${dir}/plan.json`, '-b', broker.broker.bootstrapServers]
     t.match(await runCommand(args), { code: 1, stderr: /entry 2 .*"partition" must be a whole number/ })
   })
+})
+
+t.test('produce waits for a topic that its request creates, but not if the broker creates none', async (t) => {
+  const { broker } = await start(t)
+  // Apache Kafka gives this answer until the topic exists.
+  const fault = broker.faults.error('Metadata', 'UNKNOWN_TOPIC_OR_PARTITION', { topic: 'new', times: 3 })
+  t.match(await runCommand(['produce', 'new', '-b', broker.bootstrapServers], 'a\n'), { code: 0 })
+  t.equal(fault.hits, 3)
+  t.match(await broker.messages('new'), [{ value: 'a' }])
+
+  const { broker: strict } = await start(t, {}, { config: { 'auto.create.topics.enable': false } })
+  const counter = strict.faults.delay('Metadata', 1, { topic: 'new' })
+  t.match(await runCommand(['produce', 'new', '-b', strict.bootstrapServers], 'a\n'), { code: 1 })
+  t.equal(counter.hits, 1)
 })

@@ -3,9 +3,9 @@ import type { Mark, ShownRecord } from '../../answers.ts'
 import { change, changedLink, useAddress } from '../address.ts'
 import { time } from '../format.ts'
 import { Input, valuesOf } from '../parts/fields.tsx'
-import { Notice } from '../parts/layout.tsx'
 import { named } from '../parts/status.tsx'
 import type { Column } from '../parts/table.tsx'
+import { AbsentFields } from './absent-fields.tsx'
 import { DataLine, Marked } from './data.tsx'
 import { type Progress, placeOf } from './search.ts'
 import { zoneAt } from './zone.ts'
@@ -67,8 +67,7 @@ export function FieldChoice({ chosen }: { chosen: string | undefined }) {
 /** Names the chosen fields that no listed record has, since they may be misspelt. */
 export function EmptyColumns({ columns, records }: Progress) {
   const empty = columns.filter((_, index) => records.every(({ cells }) => cells[index] === null))
-  if (empty.length === 0 || records.length === 0) return null
-  return <Notice>None of the listed records has the field {empty.join(' or ')}.</Notice>
+  return records.length === 0 ? null : <AbsentFields fields={empty} which="listed" />
 }
 
 export const columnsWith = (headers: readonly string[], fields: readonly string[] = []): Column<ShownRecord>[] => [

@@ -166,12 +166,15 @@ function editedFields(part: Part, now: DraftPart, initial: Draft): object {
   const { text, format, version, message } = now
   if (isRaw(format)) return { [part]: format === 'text' ? base64Of(text) : text.trim(), [`${part}Encoding`]: 'base64' }
   const { original } = initial[part]
+  const { file, hasNoIndexes, type } = original?.decoded ?? {}
+  const source = { [`${part}Original`]: { topic: initial.source, base64: original?.base64, isChanged: true } }
   // No field of a record can ask for the schema file of another topic, or for Protobuf without indexes.
-  if ((original?.decoded?.file || original?.decoded?.hasNoIndexes) && isSameEncoding(now, initial[part]))
-    return { [part]: text, [`${part}Original`]: { topic: initial.source, base64: original.base64, isChanged: true } }
+  if ((file || hasNoIndexes) && isSameEncoding(now, initial[part])) return { [part]: text, ...source }
   const subject = subjectIn(format)
   return {
     [part]: text,
+    // The fields of Protobuf that are not changed keep their bytes.
+    ...(type === 'PROTOBUF' && source),
     ...(subject === undefined ? { [`${part}Format`]: format } : { [`${part}Subject`]: subject }),
     [`${part}Version`]: numberOf(version),
     [`${part}Message`]: message || undefined,

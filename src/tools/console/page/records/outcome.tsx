@@ -2,6 +2,7 @@
 import { changedLink } from '../address.ts'
 import { count, counted, ranges } from '../format.ts'
 import { Notice } from '../parts/layout.tsx'
+import { AbsentFields } from './absent-fields.tsx'
 import type { Progress } from './search.ts'
 
 export function summary(progress: Progress, isFiltered: boolean): string {
@@ -57,7 +58,7 @@ export function Gaps({ leftOut, problems, undecoded, fields, state }: Progress) 
           : {example.reason.replace(/\.?$/, '.')}
         </Notice>
       )}
-      {unknown.length > 0 && <Notice>None of the compared records has the field {unknown.join(' or ')}.</Notice>}
+      <AbsentFields fields={unknown} which="compared" />
     </>
   )
 }

@@ -34,7 +34,8 @@ async function produce(topic: string, initial: Initial, values: Values): Promise
     throw new Error('Nothing was written, since the fields are not loaded.')
   const draft = filledIn(initial.current, values)
   const record = recordOf(draft, initial.current, values.tombstone !== undefined)
-  return writtenText(await call<Written>('POST', topicPath(topic, '/records'), { record, acks: draft.acks }))
+  const body = { record, acks: draft.acks, mayDrop: values.mayDrop !== undefined }
+  return writtenText(await call<Written>('POST', topicPath(topic, '/records'), body))
 }
 
 export function Produce({ topic, onDone }: { topic: string; onDone(): void }) {
@@ -147,6 +148,14 @@ function RecordFields({ topic, loaded, formats, begin, initial, keyPartition }: 
         onChange={setKey}
       />
       <PartFields part="value" topic={topic} subjects={subjects} proposal={formats.data?.value} first={draft.value} />
+      {[draft.key, draft.value].some(({ original }) => original?.decoded?.hidesData) && (
+        <>
+          <Notice>
+            This record has data that its schema does not show. The copy keeps it, or says what it would drop.
+          </Notice>
+          <Checkbox label="Allow the edit to drop data" name="mayDrop" />
+        </>
+      )}
       <Input label="Headers" name="headers" rows={2} hint="name=value, one on each line" initial={draft.headers} />
       {draft.keptHeaders.length > 0 && (
         <Checkbox
