@@ -160,7 +160,10 @@ export function anyKafka({ tab, shop, url, bootstrap }) {
     // This consumer never commits an offset, so the group is stuck as if the consumer's message handler kept failing.
     const stuck = await shop.consume('invoicing', 'invoicing-1', 'invoices', { autoCommit: false })
     await open('group', { id: 'invoicing' })
-    await page.getByTitle('Skip the next record of invoices-1').click()
+    await sees('invoicing-1', rows('Partitions'))
+    assert.equal(await page.getByTitle('Skip the next record').count(), 0, 'no finding says yet that it is stuck')
+    // This is the link of that finding.
+    await open('group', { id: 'invoicing', skip: 'invoices:1' })
     const dialog = page.getByRole('dialog')
     const skip = dialog.getByRole('button', { name: 'Skip this record' })
     await sees('the record at offset 0', dialog)
@@ -168,6 +171,8 @@ export function anyKafka({ tab, shop, url, bootstrap }) {
     assert(await skip.isDisabled())
     assert.deepEqual(await tab.violations(), [])
     await stuck.disconnect()
+    await button('Cancel').click()
+    await page.getByTitle('Skip the next record of invoices-1').click()
     await skip.click()
     await tab.isTold('Group invoicing skips offset 0 of invoices-1.')
     assert.deepEqual(await committed('invoicing', 'invoices'), ['0', '1'])

@@ -177,6 +177,34 @@ export function formatScenarios({ tab, shop, url, bootstrap, registryUrl }) {
     tab.assertNoFaults()
   })
 
+  scenario('copies: an edit keeps a field that the schema lacks, or asks before it drops it', async () => {
+    await create(1, 'trips')
+    const trip = 'message Trip { optional string route = 1; repeated Trip stops = 2; extensions 100 to 199; }'
+    const id = await register(registryUrl, 'trips-value', `syntax = "proto2"; ${trip}`, 'PROTOBUF')
+    const unknown = [0xa0, 0x06, 7]
+    const tripOf = (route, stop, inStop) =>
+      framed(id, 0, ...bytesField(1, route), ...bytesField(2, [...bytesField(1, stop), ...inStop]), ...unknown)
+    await shop.producer.send({ topic: 'trips', messages: [{ value: tripOf('north', 'mill', unknown) }] })
+    await edit('trips', '0:0')
+    await sees('It has data that is not shown: the unknown field 100 of Trip.stops.')
+    await replace('value', 'north', 'south')
+    await confirm()
+    await tab.isTold('Written to trips, partition 0, offset 1.')
+    await edit('trips', '0:0')
+    await replace('value', 'mill', 'dam')
+    await confirm()
+    await sees(/Nothing was written: the value drops .* the unknown field 100 of Trip.stops/)
+    await examine('edit-drops')
+    await named('mayDrop').check()
+    await confirm()
+    await tab.isTold('Written to trips, partition 0, offset 2.')
+    assert.deepEqual(
+      consumed(bootstrap, 'trips').map((record) => bytesOf(record, 'value')),
+      [tripOf('north', 'mill', unknown), tripOf('south', 'mill', unknown), tripOf('north', 'dam', [])],
+    )
+    tab.assertNoFaults()
+  })
+
   scenario('formats: Protobuf of a file with an import is listed, searched and edited without a registry', async () => {
     const home = mkdtempSync(join(tmpdir(), 'odradek-formats-'))
     mkdirSync(join(home, 'common'))

@@ -12,6 +12,7 @@ import { startCluster, startProgram } from './program.js'
 import { recordScenarios } from './records.js'
 import { replication } from './replication.js'
 import { MARKUP, register, Shop } from './shop.js'
+import { sizes } from './sizes.js'
 import { usualSize } from './usual-size.js'
 
 const MAX_PAGE_BYTES = 300_000
@@ -266,6 +267,7 @@ scenario('cluster: a follower is stopped, the ISR shrinks, acks=all fails, and b
 })
 
 flow(tab)
+sizes(tab)
 usualSize(tab)
 replication(tab)
 chaos(tab)

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { clientSubject, clientsText, contentsText } from '../../../src/tools/findings/words.ts'
 
-t.test('text is quoted, and other bytes are shown in hex with their size', async (t) => {
+t.test('text is quoted, and other bytes are shown as an integer or in hex', async (t) => {
   const shown = (value: Buffer) => contentsText({ key: null, value }).replace('the key null and the value ', '')
   t.equal(shown(Buffer.from('Müller\n')), '"Müller\\n"')
   t.equal(shown(Buffer.alloc(101, 'a')), `"${'a'.repeat(100)}"...`)

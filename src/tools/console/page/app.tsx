@@ -60,6 +60,12 @@ export function App() {
     scrollTo(0, 0)
   }, [place])
   useEffect(() => addEventListener('keydown', focusFilter), [])
+  // On a phone the sections are one row that scrolls.
+  useEffect(() => {
+    const shown = document.querySelector<HTMLElement>('.side [aria-current]')
+    const row = shown?.parentElement
+    row?.scrollTo({ left: shown!.offsetLeft - (row.clientWidth - shown!.offsetWidth) / 2 })
+  }, [current])
   return (
     <WatchContext.Provider value={watched}>
       <header class="side">

@@ -11,7 +11,8 @@ import { BOX_HEIGHT, type Layout, layoutOf } from './layout.ts'
 import type { Place } from './rows.ts'
 import { useRoom, Viewport } from './viewport.tsx'
 
-const BOX_WIDTH = { least: 112, most: 220 }
+/** The widest box has room for a name of about 50 characters. */
+const BOX_WIDTH = { least: 112, most: 400 }
 /** The room beside the name, for the icon and the margins. */
 const NAME_ROOM = 46
 /** A lag is marked if the group needs longer for it than this, which is more than the usual time between commits. */
@@ -43,7 +44,7 @@ function fitted(text: string, font: string): string {
   if (widthOf(text, font) <= room) return text
   const letters = [...text]
   const cut = (half: number) => `${letters.slice(0, half).join('')}…${letters.slice(-half).join('')}`
-  let half = Math.min(20, letters.length >> 1)
+  let half = Math.min(30, letters.length >> 1)
   while (half > 1 && widthOf(cut(half), font) > room) half--
   return cut(half)
 }

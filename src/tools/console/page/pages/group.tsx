@@ -6,6 +6,7 @@ import { count, duration, ranges, time } from '../format.ts'
 import { Action } from '../parts/action.tsx'
 import { Empty, Facts, Heading, Section, Show, Unchecked, useTabs } from '../parts/layout.tsx'
 import { Plot, usePast } from '../parts/plot.tsx'
+import { useWatched } from '../parts/state-line.tsx'
 import { GroupStatus, named } from '../parts/status.tsx'
 import { numbers, Table } from '../parts/table.tsx'
 import { rebalanceLines } from '../rebalances.ts'
@@ -134,10 +135,14 @@ function lagInTime({ lag, isLagMissing }: Group, next: NextRecords | undefined):
   return `${isComplete ? '' : 'at least '}${duration(Math.max(...next.records.map(({ ageMs }) => ageMs)))}`
 }
 
-function GroupPartitions({ type, partitions, members, next }: Group & { next: NextRecords | undefined }) {
+function GroupPartitions({ id, type, partitions, members, next }: Group & { next: NextRecords | undefined }) {
   // Skipping a record is not offered for a share group. Such a group has no single next record, and its members can
   // reject a bad record themselves.
   const canSkip = !useAbout().isReadOnly && type !== 'share'
+  // A group with members is working on its next records, unless a finding says that it is stuck.
+  const stuck = useWatched().findings.data?.findings.filter((one) => one.kind === 'group-stuck' && one.groupId === id)
+  const isHeldUp = (topic: string, partition: number) =>
+    members.length === 0 || stuck?.some((one) => one.topic === topic && one.partition === partition)
   const readers = new Map<string, string[]>()
   for (const member of members)
     for (const { topic, partition } of member.partitions)
@@ -175,7 +180,8 @@ function GroupPartitions({ type, partitions, members, next }: Group & { next: Ne
           style: 'unnamed',
           cell: ({ topic, partition, lag }) =>
             canSkip &&
-            Boolean(lag) && (
+            Boolean(lag) &&
+            isHeldUp(topic, partition) && (
               <button
                 type="button"
                 class="quiet"

@@ -12,6 +12,7 @@ import { named, Status } from '../parts/status.tsx'
 import { isUp, UnhealthyPartitions } from './cluster.tsx'
 import { Connect } from './connect.tsx'
 import { GroupTable } from './groups.tsx'
+import { LagInTime } from './overview-lag.tsx'
 
 const NAMED_GROUPS = 5
 const FIRST_FINDINGS = 10
@@ -75,6 +76,9 @@ export function OverviewPage() {
                   missing={all ? 'Some partitions do not answer.' : 'Some groups are missing.'}
                 />
               </div>
+              {lagging.slice(0, NAMED_GROUPS).map((group) => (
+                <LagInTime key={group.id} {...group} />
+              ))}
               <Uncommitted groups={uncommitted} />
               {!(findings.error?.isOutage && cluster.error) && (
                 <Section title="Findings">

@@ -3,7 +3,8 @@
  * with the square of the nesting depth.
  */
 const MAX_INDENT = 24
-const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"\s*:?|[[{]\s*[\]}]|[[\]{},]|[^\s"[\]{},]+/g
+/** The last string of JSON that is cut off has no end. */
+const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*(?:"\s*:?|\\?$)|[[{]\s*[\]}]|[[\]{},]|[^\s"[\]{},]+/g
 
 export interface Token {
   readonly kind: 'name' | 'string' | 'literal' | 'sign'
@@ -32,7 +33,7 @@ export function indented(json: string): Token[] {
   }
   return (json.match(TOKEN) ?? []).map((text): Token => {
     if (text.startsWith('"'))
-      return text.endsWith(':')
+      return /"\s*:$/.test(text)
         ? { kind: 'name', text: `${text.slice(0, -1).trimEnd()}: ` }
         : { kind: 'string', text: text.trimEnd() }
     if (text === '{' || text === '[') return { kind: 'sign', text: text + line(1) }

@@ -184,8 +184,10 @@ function viewsOf(data: Data): { content: Content; views: View[]; note?: string }
       note: `Not decoded: ${problem}`,
     }
   if (content.isBinary) return { content, views: [...number, 'Hex', 'Text'] }
-  if (content.isCut || !/^\s*[[{]/.test(content.text)) return { content, views: ['Text', 'Hex', ...number] }
-  const broken = jsonProblem(content.text)
+  // The beginning of a text cannot be parsed, so it must look more like JSON than a line of a log that begins with "[".
+  const start = content.isCut ? /^[\s[]{0,99}(?:[[{]\s*"|\[-?[\d.]+,)/ : /^\s*[[{]/
+  if (!start.test(content.text)) return { content, views: ['Text', 'Hex', ...number] }
+  const broken = content.isCut ? undefined : jsonProblem(content.text)
   if (broken !== undefined) return { content, views: ['Text', 'Hex'], note: `Not valid JSON: ${broken}` }
   return { content, views: ['JSON', 'Text', 'Hex'] }
 }

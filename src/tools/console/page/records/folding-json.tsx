@@ -1,7 +1,7 @@
 // Shows JSON with indentation and colours, and lets the user fold its objects and arrays.
 import { useMemo, useState } from 'preact/hooks'
 import { count } from '../format.ts'
-import { type Block, blocksOf, indented, jsonProblem, type Token } from '../parts/json.ts'
+import { type Block, blocksOf, indented, type Token } from '../parts/json.ts'
 
 /** JSON above this length is shown without colours, since colours need a DOM element for each token. */
 const MAX_COLOURED_LENGTH = 32_000
@@ -11,11 +11,10 @@ const MIN_SHARE = 1 / 500
 export function FoldingJson({ text }: { text: string }) {
   const isColoured = text.length <= MAX_COLOURED_LENGTH
   const parts = useMemo(() => {
-    if (!isColoured && jsonProblem(text)) return undefined
     const tokens = indented(text)
     return blocksOf(tokens, isColoured ? 0 : tokens.length * MIN_SHARE)
   }, [text])
-  return parts ? <Parts parts={parts} isColoured={isColoured} /> : text
+  return <Parts parts={parts} isColoured={isColoured} />
 }
 
 function Parts({ parts, isColoured }: { parts: Block['parts']; isColoured: boolean }) {

@@ -11,6 +11,9 @@ import { PLAIN_LABELS } from './view-formats.tsx'
 
 const { text: _text, bytes: _bytes, ...ENCODED } = PLAIN_LABELS
 
+/** The field of a value grows with its text. */
+const VALUE_ROWS = { least: 8, most: 24 }
+
 interface PartFieldsProps {
   readonly part: Part
   readonly topic: string
@@ -52,7 +55,11 @@ export function PartFields(props: PartFieldsProps) {
     [first, proposed(proposal)].find((one) => one.format === chosen) ?? { format: chosen, version: '', message: '' }
   const name = part === 'key' ? 'Key' : 'Value'
   const text = example ?? first.text
-  const rows = part === 'value' ? 8 : Math.min(4, text.split('\n').length)
+  const lines = text.split('\n').length
+  const rows =
+    part === 'key'
+      ? Math.min(4, lines)
+      : Math.max(VALUE_ROWS.least, Math.min(VALUE_ROWS.most, lines + (text.length >> 7)))
   return (
     <div class="part">
       <Input

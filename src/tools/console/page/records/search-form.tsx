@@ -18,6 +18,10 @@ interface SearchFormProps {
  */
 export function SearchForm({ criteria, isLive, onSearch }: SearchFormProps) {
   const [from, setFrom] = useState(criteria.from)
+  // On a phone, only the search for a text is shown at first, unless another field is in use.
+  const { from: _from, text: _text, headers, ...others } = criteria
+  const isInUse = from !== 'newest' || headers.length > 0 || Object.values(others).some((one) => one !== undefined)
+  const [isOpen, setOpen] = useState(isInUse)
   const at = from === criteria.from ? criteria.at : undefined
   const submit = (event: SubmitEvent) => {
     event.preventDefault()
@@ -29,7 +33,7 @@ export function SearchForm({ criteria, isLive, onSearch }: SearchFormProps) {
   }
   const localTime = dateTime(at ?? Date.now() - 3_600_000).replace(' ', 'T')
   return (
-    <form class="toolbar search" aria-label="Search records" onSubmit={submit}>
+    <form class={`toolbar search ${isOpen ? '' : 'folded'}`} aria-label="Search records" onSubmit={submit}>
       <Select label="Start" name="from" options={STARTS} initial={from} onChange={setFrom} />
       {from === 'offset' && <Input label="Offset" name="offset" type="number" min={0} initial={at} required />}
       {from === 'time' && (
@@ -54,6 +58,9 @@ export function SearchForm({ criteria, isLive, onSearch }: SearchFormProps) {
         onClick={() => change({ live: isLive ? undefined : 1, from: undefined, at: undefined })}
       >
         Live
+      </button>
+      <button type="button" class="quiet unfold" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        Filters
       </button>
     </form>
   )
