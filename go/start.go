@@ -43,6 +43,10 @@ func Topic(name string, partitions int) Option {
 	return Flags(fmt.Sprintf("--topic=%s:%d", name, partitions))
 }
 
+// Topics creates topics with their options. It takes the path of a JSON or YAML file, or that JSON, such as
+// `{"orders": {"partitions": 3, "config": {"retention.ms": 60000}}}`.
+func Topics(fileOrJSON string) Option { return Flags("--topics=" + fileOrJSON) }
+
 // Brokers starts a cluster, whose nodes can be killed and isolated.
 func Brokers(count int) Option { return Flags(fmt.Sprintf("--brokers=%d", count)) }
 

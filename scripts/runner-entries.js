@@ -32,21 +32,24 @@ const RUNNERS = {
   },
 }
 
-/** The first signature knows the URLs of the options that are given. */
+/**
+ * The first signature knows the URLs of the options that are given. The second is repeated, since TypeScript 5 prints the
+ * error of each signature unless there are four.
+ */
 function signaturesOf(kind, testOf) {
   const name = kind.toLowerCase()
   const contextOf = (running) => `Fixtures.${kind}Context<${running}, GroupId, Fixtures.InstancesOf<Services>>`
   const signature = (parameters, options, running) =>
     `/** Returns the runner's \`test\`, whose tests share a ${name} and its services. */
 export declare function with${kind}<${parameters}GroupId extends string = never, Instances = Record<GroupId, unknown>, Services = Record<GroupId, unknown>>(
-  ${options} & Fixtures.FixtureOptions<${running}, GroupId, Instances> & { services?: Services },
+  ${options} & Fixtures.FixtureOptions<${running}, GroupId, Instances> & Fixtures.Inferring<Services>,
 ): ${testOf(contextOf(running))} & Fixtures.ForHooks<${contextOf(running)}>;
 `
   const [options, running] = [`Odradek.${kind}Options`, `Odradek.Running${kind}`]
   const names = `Name extends keyof ${options} | keyof Fixtures.FixtureOptions<never> = never, `
   return (
     signature(names, `options: ${options} & Giving<Name>`, `${running} & Given<Name>`) +
-    signature('', `options?: ${options}`, running)
+    signature('', `options?: ${options}`, running).repeat(3)
   )
 }
 

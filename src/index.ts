@@ -38,6 +38,16 @@ export type { AcceptedToken, TokenJudge, TokenValidator } from './security/oauth
 export type * from './tools/chaos/controls.ts'
 export type { Check, Verdict } from './tools/chaos/verdicts/verdict.ts'
 export type * from './tools/controls/controls.ts'
+export { defineTopic } from './tools/controls/define-topic.ts'
+export type {
+  Codec,
+  DefinedMessage,
+  DefinedRecord,
+  DefinedTopic,
+  DefinitionOptions,
+  PartDefinition,
+  TopicDefinition,
+} from './tools/controls/topic-definition.ts'
 export type { FindingKind, PublicFinding as Finding } from './tools/findings/finding.ts'
 export type {
   FileFormat,

@@ -76,14 +76,18 @@ export async function openTab(options = {}) {
         .filter(({ impact }) => impact === 'serious' || impact === 'critical')
         .map(({ id, nodes }) => `${id}: ${nodes[0].html.slice(0, 200)} ${nodes[0].failureSummary}`)
     },
-    /** Checks the open page in both themes and on a phone. If SCREENSHOTS names a folder, saves each look there. */
+    /** Saves the open page, if SCREENSHOTS names a folder. */
+    async screenshot(name) {
+      const { SCREENSHOTS } = process.env
+      if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}.png`), fullPage: true })
+    },
+    /** Checks the open page in both themes and on a phone, and takes a screenshot of each look. */
     async checkLooks(name) {
       for (const [look, [colorScheme, viewport]] of Object.entries(LOOKS)) {
         await page.emulateMedia({ colorScheme })
         await page.setViewportSize(viewport)
         await page.evaluate(() => scrollTo(0, 0))
-        const { SCREENSHOTS } = process.env
-        if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}-${look}.png`), fullPage: true })
+        await this.screenshot(`${name}-${look}`)
         assert.deepEqual(await this.violations(), [])
         assert(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${look} is too wide`)
       }

@@ -51,7 +51,8 @@ export function sizes(tab) {
     await sees('Only the beginning of')
     const value = page.getByRole('region', { name: 'Value' }).locator('pre')
     assert.match(await value.textContent(), /^\{\n {2}"items": \[\n {4}\{\n {6}"id": 0,\n/)
-    await checkLooks('large-record')
+    // axe-core needs half a minute for so many lines.
+    await tab.screenshot('large-record')
     await button('Edit and produce').click()
     assert.equal(await page.locator('dialog [name=value]').getAttribute('rows'), '24')
     await button('Cancel').click()

@@ -324,6 +324,18 @@ def test_a_start_on_a_taken_port_fails_with_the_message_of_the_broker():
             odradek.start_broker(port=port)
 
 
+def test_topics_have_options_and_a_field_takes_bytes(tmp_path):
+    (tmp_path / "topics.yaml").write_text("orders:\n  config:\n    max.message.bytes: 200\n")
+    (tmp_path / "a.proto").write_text('syntax = "proto3"; message A { bytes data = 1; }')
+    formats = {"orders": {"value": {"file": tmp_path / "a.proto"}}}
+    for topics in [{"orders": {"config": {"max.message.bytes": 200}}, "other": 2}, tmp_path / "topics.yaml"]:
+        with odradek.start_broker(topics=topics, formats=formats) as broker:
+            broker.produce("orders", [{"value": {"data": b"\xff"}}])
+            assert values(broker) == [b"\x0a\x01\xff"]
+            with pytest.raises(odradek.ControlError, match=r"max\.message\.bytes"):
+                broker.produce("orders", [bytes(500)])
+
+
 def test_a_broker_with_seed_and_token_stops_beside_a_forked_process(tmp_path, monkeypatch):
     monkeypatch.setenv("KAFKA_LOG_DIRS", str(tmp_path / "other"))
     seed = tmp_path / "my orders.jsonl"

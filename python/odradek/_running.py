@@ -17,12 +17,13 @@ if TYPE_CHECKING:
     from typing_extensions import Unpack
 
 Self = TypeVar("Self")
+Topics = str | Iterable[str] | Mapping[str, int | Mapping[str, Any]] | PathLike[str]
 
 
 class BrokerOptions(TypedDict, total=False):
     """The options of `start_broker`."""
 
-    topics: str | Iterable[str] | Mapping[str, int]
+    topics: Topics
     seeds: Mapping[str, str | PathLike[str]] | None
     formats: Mapping[str, Mapping[str, Any]] | str | PathLike[str] | None
     load: str | PathLike[str] | None
@@ -160,7 +161,7 @@ def _start(
     controllers: int,
     /,
     *,
-    topics: str | Iterable[str] | Mapping[str, int] = (),
+    topics: Topics = (),
     seeds: Mapping[str, str | PathLike[str]] | None = None,
     formats: Mapping[str, Mapping[str, Any]] | str | PathLike[str] | None = None,
     load: str | PathLike[str] | None = None,
@@ -174,10 +175,6 @@ def _start(
     flags: Iterable[str] = (),
 ) -> tuple[OwnedProcess, str | None]:
     """Returns the process and the token of its controls."""
-    if isinstance(topics, str):
-        topics = [topics]
-    elif isinstance(topics, Mapping):
-        topics = [f"{name}:{partitions}" for name, partitions in topics.items()]
     settings = {key: _config_text(value) for key, value in (config or {}).items()}
     needs_registry_port = (schema_registry or schemas) and "odradek.schema.registry.listener" not in settings
     pairs = [
@@ -191,13 +188,26 @@ def _start(
         ("formats", None if formats is None else _formats_text(formats)),
         ("as-version", as_version),
         ("log-level", log_level),
-        *(("topic", topic) for topic in topics),
+        *_topic_flags(topics),
         *(("seed", f"{topic}={fspath(file)}") for topic, file in (seeds or {}).items()),
         *(("schema", f"{subject}={fspath(file)}") for subject, file in (schemas or {}).items()),
         *(("set", f"{key}={value}") for key, value in settings.items()),
     ]
     process = OwnedProcess([*(f"--{name}={value}" for name, value in pairs if value is not None), *flags])
     return process, settings.get("odradek.controls.token")
+
+
+def _topic_flags(topics: Topics) -> list[tuple[str, str]]:
+    if isinstance(topics, PathLike):
+        return [("topics", fspath(topics))]
+    if not isinstance(topics, Mapping):
+        return [("topic", topic) for topic in ([topics] if isinstance(topics, str) else topics)]
+    return [
+        ("topics", json.dumps({name: dict(given)}, default=fspath))
+        if isinstance(given, Mapping)
+        else ("topic", f"{name}:{given}")
+        for name, given in topics.items()
+    ]
 
 
 def _formats_text(formats: Mapping[str, Mapping[str, Any]] | str | PathLike[str]) -> str:

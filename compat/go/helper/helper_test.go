@@ -248,3 +248,11 @@ func TestKilled(t *testing.T) {
 	equal(t, syscall.Kill(-os.Getpid(), syscall.SIGKILL), nil)
 	select {}
 }
+
+func TestTopicsHaveTheirOptions(t *testing.T) {
+	broker := start(t, odradektest.Topics(`{"orders": {"config": {"max.message.bytes": 200}}}`))
+	client := connect(t, broker, kgo.ProducerBatchCompression(kgo.NoCompression()))
+	send(t, client, "small")
+	err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: make([]byte, 500)}).FirstErr()
+	equal(t, strings.Contains(fmt.Sprint(err), "MESSAGE_TOO_LARGE"), true)
+}

@@ -3,6 +3,7 @@ import { withBroker } from 'odradek/vitest'
 import { beforeEach, expect, vi } from 'vitest'
 import { createPublisher } from '../src/publisher.js'
 import { startService } from '../src/service.js'
+import { invoices, orders } from './topics.js'
 
 const ORDERS = [
   { id: 'order-1', customer: 'ada', cents: 1250 },
@@ -15,7 +16,7 @@ beforeEach(() => void charge.mockReset())
 // All tests share the broker and the running service. A crash of the service fails its test.
 const test = withBroker({
   schemaRegistry: { schemas: { 'orders-value': 'order.avsc' } },
-  topics: ['orders', 'invoices', 'orders.dlq'],
+  topics: [orders, invoices, 'orders.dlq'],
   services: {
     billing: ({ bootstrapServers, schemaRegistryUrl: registryUrl }) =>
       startService({
@@ -30,7 +31,7 @@ const test = withBroker({
 
 /** Writes the orders in Avro, and waits until the service has finished with them. */
 async function placeOrders(broker) {
-  await broker.topic('orders').produce(ORDERS)
+  await broker.topic(orders).produce(ORDERS)
   await broker.waitForIdle()
 }
 
@@ -38,7 +39,7 @@ const keysOf = async (broker, topic) => (await broker.messages(topic)).map(({ ke
 
 test('each order gets an invoice', async ({ broker }) => {
   await placeOrders(broker)
-  expect((await broker.topic('invoices').messages()).map(({ value }) => value)).toEqual([
+  expect((await broker.topic(invoices).messages()).map(({ value }) => value)).toEqual([
     { orderId: 'order-1', cents: 1250, paymentId: 'payment-order-1' },
     { orderId: 'order-2', cents: 800, paymentId: 'payment-order-2' },
   ])

@@ -24,6 +24,6 @@ export async function statedFormatsOf({ formats }: FormatsArguments): Promise<St
   if (formats === '') throw new CommandError('--formats is empty: name a JSON file.')
   const given = formats ?? process.env.ODRADEK_FORMATS
   if (!given) return NO_FORMATS
-  const { loadFormats } = await import('../library/formats-option.ts')
+  const { loadFormats } = await import('../../tools/initial-data/load-formats.ts')
   return loadFormats(given, formats === undefined ? 'ODRADEK_FORMATS' : '--formats', (message) => warn(`${message}.`))
 }

@@ -64,6 +64,13 @@ export const START_OPTIONS = {
     nargs: 1,
     describe: 'a topic to create, name:partitions[:replication factor]; may be repeated',
   },
+  topics: {
+    type: 'string',
+    array: true,
+    nargs: 1,
+    describe:
+      'a JSON or YAML file of topics to create, such as {"orders":{"config":{"retention.ms":60000}}}, or that JSON',
+  },
   seed: {
     type: 'string',
     array: true,
@@ -274,11 +281,20 @@ async function secured(options: ProcessOptions, args: StartArguments): Promise<P
 const machineProcesses = () => import('../process/machine-processes.ts')
 
 /**
- * Returns the topics to create at startup, as given with --topic and --seed. The record files of --seed are read here,
+ * Returns the topics to create at startup, as given with --topic, --topics and --seed. The record files of --seed are read here,
  * so that an invalid file is reported before the broker starts.
  */
-async function startTopics({ topic: specs = [], seed: seeds = [] }: StartArguments): Promise<TopicToCreate[]> {
+async function startTopics(args: StartArguments): Promise<TopicToCreate[]> {
+  const { topic: specs = [], topics: files = [], seed: seeds = [] } = args
   const topics = specs.map(parseTopicSpec)
+  for (const file of files)
+    for (const topic of (await import('./topics-file.ts')).readTopicsFile(file)) {
+      if (topics.some(({ name }) => name === topic.name))
+        throw new CommandError(`--topics: the topic ${topic.name} is also named by --topic or another file.`)
+      if ('seed' in topic && args.processes !== undefined)
+        throw new CommandError(`--topics: the seed of ${topic.name} cannot be combined with --processes.`)
+      topics.push(topic)
+    }
   for (const pair of seeds) {
     const [, name, file] = /^([^=:]+)=(.+)$/s.exec(pair) ?? []
     if (name === undefined)

@@ -3,10 +3,10 @@ import { withCallSite, withCallSites } from '../../tools/controls/call-site.ts'
 import { isTestContext } from '../../tools/controls/clear.ts'
 import type { MessageTest, MessageWaitOptions } from '../../tools/controls/controls.ts'
 import type { ControlsAddress } from '../../tools/controls/remote/call-route.ts'
-import { typedTopic } from '../../tools/controls/typed-topic.ts'
+import { type TypedRead, topicControl } from '../../tools/controls/typed-topic.ts'
 import { checkOptionNames } from '../../tools/local-cluster/waits.ts'
 import { ConfigError } from './errors.ts'
-import { checkOptions } from './library-options.ts'
+import { checkOptions } from './option-checks.ts'
 import type { ConnectOptions, RemoteControls, RemoteFault } from './remote-types.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: RemoteControls gives each call its types
@@ -120,14 +120,14 @@ function recordControls(
   }
   const waitForMessages: Call = async (topic, goal: number | MessageTest, options: MessageWaitOptions = {}) =>
     (await remote()).waitForMessages({ address, topic, format: formatOf(options as object) }, goal, options)
-  const topic = ((name, schema) => {
-    const of = { address, topic: name, format: 'typed-parts' } as const
-    return typedTopic(name, schema, {
+  const topic = topicControl((name) => {
+    const of = ({ decoding, convert }: TypedRead) =>
+      ({ address, topic: name, format: `${decoding}-parts`, convert }) as const
+    return {
       produce: (records) => produce(name, records),
-      messages: async (convert) => (await remote()).messages({ ...of, convert }),
-      waitForMessages: async (goal, options, convert) =>
-        (await remote()).waitForMessages({ ...of, convert }, goal, options),
-    })
-  }) as RemoteControls['topic']
+      messages: async (read) => (await remote()).messages(of(read)),
+      waitForMessages: async (goal, options, read) => (await remote()).waitForMessages(of(read), goal, options),
+    }
+  })
   return { ...withCallSites({ produce, messages, waitForMessages }), topic }
 }

@@ -1,20 +1,19 @@
 import { KAFKA_RELEASES } from '../../../protocol/kafka-releases.ts'
 import { LOG_LEVELS, type Logger } from '../../base/logger.ts'
-import { nearestName } from '../../base/nearest-name.ts'
 import { createLogger } from '../../base/system/logger.ts'
 import { BREAKPOINTS_KEY } from '../../clients/breakpoints.ts'
 import { httpUrl } from '../../http/address.ts'
-import { ConfigError, parseTopicSpec, type TopicToCreate } from '../../node/config/config-sources.ts'
+import { ConfigError } from '../../node/config/config-sources.ts'
 import { PROFILE_KEY, PROFILES } from '../../node/config/profiles.ts'
 import { type Backup, maybeOpenBackup } from '../../tools/initial-data/backup.ts'
-import { seededTopic } from '../../tools/initial-data/seeds.ts'
 import type { CommonOptions } from './common.ts'
 import { refuseFakedTicks } from './faked-ticks.ts'
 import type { LocalSecurity, localSecurity } from './local-security.ts'
-import type { Config, SchemaRegistryOptions, Topics } from './option-types.ts'
+import { checkOptions, configTexts } from './option-checks.ts'
+import type { Config, SchemaRegistryOptions } from './option-types.ts'
+import { isDefinition, topicsToCreate } from './topics-option.ts'
 
 const MAX_PORT = 65_535
-const TOPIC_OPTIONS = ['partitions', 'replicationFactor', 'config', 'seed']
 
 /**
  * Validates and resolves the options shared by `startBroker` and `startCluster`. Some options are converted to broker
@@ -41,12 +40,18 @@ export async function commonSetup(options: CommonOptions) {
     ...consoleSetting(options.console, config),
   }
   const backup = await maybeOpenBackup(options.load, restoreOf(options.restore), { flags })
-  const warn = (message: string) => warnOnce([message], createLogger({ level: options.logLevel ?? 'warn' }))
+  return { flags, schemas: registry?.schemas, backup, ...(await topicsOf(options)), logLevel }
+}
+
+/** Returns the topics to create, and what they hold. */
+async function topicsOf({ topics = {}, formats: given, logLevel = 'warn' }: CommonOptions) {
+  const warn = (message: string) => warnOnce([message], createLogger({ level: logLevel }))
   const formats =
-    options.formats === undefined
+    given === undefined
       ? undefined
-      : (await import('./formats-option.ts')).loadFormats(options.formats, 'formats', warn)
-  return { flags, schemas: registry?.schemas, backup, formats, logLevel }
+      : (await import('../../tools/initial-data/load-formats.ts')).loadFormats(given, 'formats', warn)
+  if (!Array.isArray(topics) || !topics.some(isDefinition)) return { topics: topicsToCreate(topics), formats }
+  return (await import('./defined-topics.ts')).withDefinitions(topics, formats)
 }
 
 function restoreOf(option: CommonOptions['restore']): Backup['restore'] {
@@ -137,57 +142,6 @@ async function registryOf(option: boolean | SchemaRegistryOptions | undefined, c
 
 export const controlsUrlOf = (address: { readonly host: string; readonly port: number } | undefined) =>
   address && httpUrl(address)
-
-/** Throws a ConfigError for an unknown option, so that a misspelt option is not silently ignored. */
-export function checkOptions(owner: string, options: object, known: readonly string[]): void {
-  for (const name of Object.keys(options)) {
-    if (known.includes(name)) continue
-    const near = nearestName(known, name, Math.max(2, Math.floor(name.length / 3)))
-    const hint = near === undefined ? `its options are ${known.join(', ')}` : `did you mean ${near}?`
-    throw new ConfigError(`${owner} has no option ${name}: ${hint}`)
-  }
-}
-
-/** Converts config values to strings. Throws a ConfigError for a value that is not a string, a number or a boolean. */
-function configTexts(owner: string, config: Config): Record<string, string> {
-  const texts: Record<string, string> = {}
-  for (const [key, value] of Object.entries(config)) {
-    if (value === undefined) continue
-    if (!['string', 'number', 'boolean'].includes(typeof value))
-      throw new ConfigError(`${owner}: ${key} must be a string, a number or a boolean`)
-    texts[key] = String(value)
-  }
-  return texts
-}
-
-/** Converts the option `topics` to a list of topics to create. Throws a ConfigError if the option is invalid. */
-export function topicsToCreate(topics: Topics): TopicToCreate[] {
-  if (isList(topics)) return topics.map(listedTopic)
-  if (typeof topics !== 'object' || topics === null)
-    throw new ConfigError(
-      "topics must be a list, such as ['orders', 'payments:3'], or an object, such as { orders: 3 }",
-    )
-  return Object.entries(topics).map(([name, value]) => {
-    const options = typeof value === 'number' ? { partitions: value } : value
-    if (typeof options !== 'object' || options === null)
-      throw new ConfigError(
-        `topics: ${name} must be a number of partitions or an object with ${TOPIC_OPTIONS.join(', ')}`,
-      )
-    checkOptions(`topic ${name}`, options, TOPIC_OPTIONS)
-    const { partitions = -1, replicationFactor = -1, config = {}, seed } = options
-    const topic = { name, partitions, replicationFactor, configs: configTexts(`topic ${name}`, config) }
-    return seed === undefined ? topic : seededTopic(topic, seed)
-  })
-}
-
-const isList = (topics: Topics): topics is readonly string[] => Array.isArray(topics)
-
-function listedTopic(spec: unknown): TopicToCreate {
-  if (typeof spec !== 'string')
-    throw new ConfigError("topics: a list must contain names, such as ['orders', 'payments:3']")
-  const topic = parseTopicSpec(spec)
-  return spec.includes(':') ? topic : { ...topic, partitions: -1 }
-}
 
 const logged = new Set<string>()
 

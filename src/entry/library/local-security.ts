@@ -9,7 +9,7 @@ import { type BrokerConfig, ConfigError, resolveConfig } from '../../node/config
 import type { StartOptions } from '../../node/config/options.ts'
 import { type KeyAndCertificate, makeCertificate } from '../../security/tls/local-ca.ts'
 import { CLIENT_LISTENER, CONTROLLER_LISTENER, NODE_LISTENER } from './cluster-setup.ts'
-import { checkOptions } from './library-options.ts'
+import { checkOptions } from './option-checks.ts'
 import type { ClientCertificates, SaslOptions, TlsOptions } from './option-types.ts'
 
 const MAP = 'listener.security.protocol.map'

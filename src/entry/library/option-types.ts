@@ -1,5 +1,6 @@
 import type { TokenValidator } from '../../security/oauth/token-validator.ts'
 import type { RecordToProduce } from '../../tools/controls/controls.ts'
+import type { TopicDefinition } from '../../tools/controls/topic-definition.ts'
 
 // Do not import the broker's internal config types here. This file's types are published, and everything they import
 // would have to be published too.
@@ -95,6 +96,7 @@ export interface TopicOptions {
 
 /**
  * The topics to create, in one of two forms. An object maps each topic name to its options or its number of partitions:
- * `{ orders: 3 }`. A list holds strings in the format of the `--topic` flag: `['orders', 'payments:3']`.
+ * `{ orders: 3 }`. A list holds strings in the format of the `--topic` flag, and results of `defineTopic`:
+ * `['payments:3', orders]`.
  */
-export type Topics = readonly string[] | Readonly<Record<string, number | TopicOptions>>
+export type Topics = readonly (string | TopicDefinition)[] | Readonly<Record<string, number | TopicOptions>>

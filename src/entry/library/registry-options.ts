@@ -7,7 +7,7 @@ import { ConfigError } from '../../node/config/config-sources.ts'
 import { MAX_SCHEMA_BYTES } from '../../registry/formats/limits.ts'
 import { schemaRequestOf } from '../../registry/rest/requests.ts'
 import type { StartSchema } from '../../registry/schema-files.ts'
-import { checkOptions } from './library-options.ts'
+import { checkOptions } from './option-checks.ts'
 import type { Config, SchemaOptions, SchemaRegistryOptions } from './option-types.ts'
 
 /**

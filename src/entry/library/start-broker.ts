@@ -8,8 +8,9 @@ import { awaitDataDirs } from '../../node/storage/data-dirs.ts'
 import { maybeOpenConsole, type OpenConsole } from '../../tools/console/open.ts'
 import { instrumentedNode } from '../../tools/controls/instrumented-node.ts'
 import { COMMON_OPTIONS, type CommonOptions, type Given, type Giving, type Running } from './common.ts'
-import { checkOptions, commonSetup, controlsUrlOf, securityOf, topicsToCreate, warnOnce } from './library-options.ts'
+import { commonSetup, controlsUrlOf, securityOf, warnOnce } from './library-options.ts'
 import { withLoopbackAddress } from './loopback-address.ts'
+import { checkOptions } from './option-checks.ts'
 
 export interface BrokerOptions extends CommonOptions {
   /** The address to listen on. Default: 127.0.0.1 and ::1. */
@@ -35,10 +36,12 @@ export function startBroker<Name extends keyof BrokerOptions = never>(
 // With this signature, which both functions have, a test can call `(isCluster ? startCluster : startBroker)(options)`.
 export function startBroker(options?: CommonOptions): Promise<RunningBroker>
 export function startBroker(options?: BrokerOptions): Promise<RunningBroker>
+// With four signatures, TypeScript 5 prints only the last one's error for a misspelt option.
+export function startBroker(options?: BrokerOptions): Promise<RunningBroker>
 export async function startBroker(options: BrokerOptions = {}): Promise<RunningBroker> {
   checkOptions('startBroker', options, OPTIONS)
-  const { flags, schemas, backup, formats, logLevel } = await commonSetup(options)
-  const { host, dataDir, config = {}, topics = {}, nodeId } = options
+  const { flags, schemas, backup, topics, formats, logLevel } = await commonSetup(options)
+  const { host, dataDir, config = {}, nodeId } = options
   const port = options.port ?? (host === undefined && config.listeners !== undefined ? undefined : 0)
   const security = await securityOf(
     { ...options, isCluster: false },
@@ -48,7 +51,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
     flags,
     ...security?.start,
     logLevel,
-    topics: topicsToCreate(topics),
+    topics,
     schemas,
     ...(port === undefined ? {} : { port }),
     ...(host === undefined ? {} : { host }),

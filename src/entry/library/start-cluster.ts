@@ -9,7 +9,8 @@ import type { RunningNode } from '../../tools/controls/controls.ts'
 import { memberOf } from '../../tools/controls/members.ts'
 import { Cluster, TEST_TIMES } from './cluster.ts'
 import { COMMON_OPTIONS, type CommonOptions, type Given, type Giving, type Running } from './common.ts'
-import { checkOptions, commonSetup, controlsUrlOf, securityOf, topicsToCreate, warnOnce } from './library-options.ts'
+import { commonSetup, controlsUrlOf, securityOf, warnOnce } from './library-options.ts'
+import { checkOptions } from './option-checks.ts'
 
 export interface ClusterOptions extends CommonOptions {
   /** The number of brokers. Their ids are 1 to N. Default 3. */
@@ -41,16 +42,17 @@ export function startCluster<Name extends keyof ClusterOptions = never>(
 // With this signature, which both functions have, a test can call `(isCluster ? startCluster : startBroker)(options)`.
 export function startCluster(options?: CommonOptions): Promise<RunningCluster>
 export function startCluster(options?: ClusterOptions): Promise<RunningCluster>
+// With four signatures, TypeScript 5 prints only the last one's error for a misspelt option.
+export function startCluster(options?: ClusterOptions): Promise<RunningCluster>
 export async function startCluster(options: ClusterOptions = {}): Promise<RunningCluster> {
   checkOptions('startCluster', options, OPTIONS)
-  const { flags: given, schemas, backup, formats, logLevel } = await commonSetup(options)
-  const { brokers = 3, controllers = 0, port = 0, racks, topics = {} } = options
+  const { flags: given, schemas, backup, topics: creating, formats, logLevel } = await commonSetup(options)
+  const { brokers = 3, controllers = 0, port = 0, racks } = options
   const flags = { ...TEST_TIMES, ...given }
   const security = await securityOf({ ...options, isCluster: true }, { flags })
   const { values, warnings } = resolveConfig({ flags })
   const warningLogger = createLogger({ level: options.logLevel ?? 'warn' })
   warnOnce(warnings, warningLogger)
-  const creating = topicsToCreate(topics)
   const temporary = options.dataDir === undefined
   const dataDir = options.dataDir ?? makeTemporaryDirectory()
   const setup = {

@@ -88,6 +88,9 @@ export interface ServiceControls<Instance = unknown> {
   start(): Promise<void>
 }
 
+/** Lets TypeScript infer the type of the option `services`, without accepting a misspelt key because that type has it. */
+export type Inferring<Given> = [Given] extends [never] ? { services?: Given } : unknown
+
 /** The types of `instance` for the option `services`. */
 export type InstancesOf<Given> = {
   [One in keyof Given]: Given[One] extends { start(running: never): infer Result }

@@ -6,6 +6,7 @@ import type { PublicFinding as Finding, FindingKind } from '../findings/finding.
 import type { GroupState, ProducedRecord, WaitOptions } from '../local-cluster/types.ts'
 import type { PlainFormat } from '../records/format-types.ts'
 import type { DecodedMessage, Message, StoredMessage } from '../records/message-types.ts'
+import type { TopicDefinition, TopicOf } from './topic-definition.ts'
 import type { StandardSchema, TypedMessage, TypedRecord, TypedTopic } from './topic-types.ts'
 
 // This file declares the types of the API through which a user's test controls the broker. These types are published
@@ -254,6 +255,8 @@ export interface TestControls {
    * call. If any record is invalid, nothing is written.
    */
   produce(topic: string, records: readonly RecordToProduce[]): Promise<ProducedRecord[]>
+  /** Returns the topic of a result of `defineTopic`, with the types of its keys and values. */
+  topic<Key, Value, Tombstones>(definition: TopicDefinition<Key, Value, Tombstones>): TopicOf<Key, Value, Tombstones>
   /** Returns a topic whose values are written and read as objects. Nothing checks them against `Value`. */
   topic<Value = unknown>(name: string): TypedTopic<Value>
   /** With a Standard Schema, such as one of Zod's, each value that is written or read must fit it. */

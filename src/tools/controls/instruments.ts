@@ -53,7 +53,7 @@ import type { Report } from './report/report.ts'
 import { Snapshots } from './snapshots.ts'
 import { testClock } from './test-clock.ts'
 import { createTestRun, testRuns, type WaitDefaults } from './test-run.ts'
-import { typedTopic } from './typed-topic.ts'
+import { topicControl } from './typed-topic.ts'
 import { expectStop, waitForGroup, waitForNoLag } from './waits/group-waits.ts'
 import { waitForIdle } from './waits/idle-wait.ts'
 import { type MessageSources, messagePages, messagesOf, typedReads, waitForMessages } from './waits/message-waits.ts'
@@ -168,14 +168,14 @@ export class Instruments {
     }
     this.observed = { view: this.#view, system, requests, journals, recording: undefined }
     const controls = this.#createControls()
-    const topic = ((name, schema) => {
+    const topic = topicControl((name) => {
       const reads = typedReads(this.#sources, name)
-      return typedTopic(name, schema, {
+      return {
         produce: (records) => controls.produce(name, records as RecordToProduce[]),
         messages: reads.messages,
-        waitForMessages: (goal, given, convert) => reads.waitForMessages(goal, this.#timed(given), convert),
-      })
-    }) as TestControls['topic']
+        waitForMessages: (goal, given, read) => reads.waitForMessages(goal, this.#timed(given), read),
+      }
+    })
     this.controls = { ...withCallSites(controls), topic }
     testRuns.set(
       this.#faults,

@@ -1,66 +1,88 @@
 import { isObject } from '../../base/json/value.ts'
-import { listed } from '../../base/words.ts'
 import { beforeConversion } from '../records/copies.ts'
-import { listOfRecords } from '../records/given-records.ts'
+import type { TypedDecoding } from '../records/decode-parts.ts'
 import { convertedMessage, placeOf } from '../records/messages.ts'
 import { withCallSites } from './call-site.ts'
-import type { MessageTest, MessageWaitOptions, ProducedRecord, StoredMessage } from './controls.ts'
-import type { SchemaIssue, StandardSchema, TypedTopic } from './topic-types.ts'
+import type { MessageTest, MessageWaitOptions, ProducedRecord, StoredMessage, TestControls } from './controls.ts'
+import { checkDefinition, isStandardSchema } from './define-topic.ts'
+import type { TopicDefinition } from './topic-definition.ts'
+import type { StandardSchema } from './topic-types.ts'
+import { fitted, recordsWithValues } from './typed-records.ts'
 
 /** Changes or refuses the records that a read has found. */
 export type Convert = (messages: StoredMessage[]) => Promise<StoredMessage[]>
 
-/** A topic in this process or in another. Its reads parse the values, and pass them through `convert`. */
+/** The broker decodes the parts that `decoding` names, and the messages then pass through `convert`. */
+export interface TypedRead {
+  readonly decoding: TypedDecoding
+  readonly convert: Convert
+}
+
+/** A topic in this process or in another. */
 export interface TopicSource {
   produce(records: readonly unknown[]): Promise<ProducedRecord[]>
-  messages(convert: Convert): Promise<StoredMessage[]>
-  waitForMessages(goal: number | MessageTest, options: MessageWaitOptions, convert: Convert): Promise<StoredMessage[]>
+  messages(read: TypedRead): Promise<StoredMessage[]>
+  waitForMessages(goal: number | MessageTest, options: MessageWaitOptions, read: TypedRead): Promise<StoredMessage[]>
 }
 
-export function typedTopic<Input, Output>(
-  name: string,
-  schema: StandardSchema<Input, Output> | undefined,
-  source: TopicSource,
-): TypedTopic<Input, Output> {
-  if (typeof name !== 'string') throw new TypeError(`topic needs a name, such as 'orders', got ${name}`)
-  if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function')
+/** Returns the control `topic`. */
+export const topicControl = (sourceOf: (name: string) => TopicSource): TestControls['topic'] =>
+  ((topic: string | TopicDefinition, schema?: StandardSchema) => {
+    if (typeof topic === 'string') return { name: topic, ...withCallSites(namedTopic(schema, sourceOf(topic))) }
+    if (!isObject(topic as unknown))
+      throw new TypeError(`topic needs a name, such as 'orders', or the result of defineTopic, got ${topic}`)
+    if (schema !== undefined) throw new TypeError('topic takes no schema beside a definition: give it to defineTopic')
+    checkDefinition(topic)
+    return { name: topic.name, ...withCallSites(definedTopic(topic, sourceOf(topic.name))) }
+  }) as TestControls['topic']
+
+function namedTopic(schema: StandardSchema | undefined, source: TopicSource) {
+  if (schema !== undefined && !isStandardSchema(schema))
     throw new TypeError("the second argument of topic is a Standard Schema, such as one of Zod's")
-  const fitted = async (value: unknown, place: string): Promise<unknown> => {
-    if (schema === undefined || value === null) return value
-    const result = await schema['~standard'].validate(value)
-    if (result.issues) throw new TypeError(`${place} does not fit the schema: ${listed(result.issues.map(issueText))}`)
-    return result.value
-  }
+  const checked = async (value: unknown, place: string) => (value === null ? null : fitted(schema!, value, place))
   const convert: Convert = async (messages) => {
     if (schema === undefined) return messages
-    const checked: StoredMessage[] = []
+    const converted: StoredMessage[] = []
     for (const message of messages) {
-      const value = await fitted(message.value, placeOf(message, 'value'))
-      checked.push(convertedMessage(message, value, schema) as StoredMessage)
+      const value = await checked(message.value, placeOf(message, 'value'))
+      converted.push(convertedMessage(message, 'value', value, schema) as StoredMessage)
     }
-    return checked
+    return converted
   }
-  const methods = withCallSites({
+  const read = { decoding: 'typed', convert } as const
+  return {
     async produce(given: unknown) {
-      const records = listOfRecords(given, 'produce').map((one) =>
-        schema && isObject(one) ? beforeConversion(one, schema) : one,
+      const records = recordsWithValues(given, 'produce').map((one) =>
+        schema ? beforeConversion(one, 'value', schema) : one,
       )
-      for (const [index, record] of records.entries()) {
-        const place = `produce, record ${index + 1}`
-        if (!isObject(record) || record.value === undefined)
-          throw new TypeError(`${place}: put the object under "value", as in { key: '17', value: { cents: 500 } }`)
-        if (schema !== undefined) await fitted(record.value, `${place}: the value`)
-      }
-      return source.produce(records.map((record) => ({ ...(record as object), typed: true })))
+      for (const [index, { value }] of schema ? records.entries() : [])
+        await checked(value, `produce, record ${index + 1}: the value`)
+      return source.produce(records.map((record) => ({ ...record, typed: true })))
     },
-    messages: () => source.messages(convert),
+    messages: () => source.messages(read),
     waitForMessages: (goal: number | MessageTest, options: MessageWaitOptions = {}) =>
-      source.waitForMessages(goal, options, convert),
-  })
-  return { name, ...methods } as TypedTopic<Input, Output>
+      source.waitForMessages(goal, options, read),
+  }
 }
 
-function issueText({ message, path = [] }: SchemaIssue): string {
-  const place = path.map((step) => String(typeof step === 'object' ? step.key : step)).join('.')
-  return place === '' ? message : `${place}: ${message}`
+/** Keeps the order of the writes by a definition, although a codec may take its time. */
+const lastEncodings = new WeakMap<TopicDefinition, Promise<unknown>>()
+
+function definedTopic(definition: TopicDefinition, source: TopicSource) {
+  const load = async () => (await import('./defined-records.ts')).definedRecords(definition)
+  const read = async (): Promise<TypedRead> => {
+    const records = await load()
+    return { decoding: records.decoding, convert: (messages) => records.read(messages) }
+  }
+  return {
+    async produce(given: unknown) {
+      const encode = async () => (await load()).toWrite(given, 'produce')
+      const encoding = (lastEncodings.get(definition) ?? Promise.resolve()).then(encode, encode)
+      lastEncodings.set(definition, encoding)
+      return source.produce(await encoding)
+    },
+    messages: async () => source.messages(await read()),
+    waitForMessages: async (goal: number | MessageTest, options: MessageWaitOptions = {}) =>
+      source.waitForMessages(goal, options, await read()),
+  }
 }

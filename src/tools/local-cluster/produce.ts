@@ -102,18 +102,17 @@ export async function prepareWrite(
 ): Promise<Write> {
   const count = topic.partitions.size
   const stated = statedOf(view.formats, topic.name)
+  const indexOf = ({ partition, key, partitioner = stated.partitioner }: PlacedRecord): number =>
+    partition ?? (key === null ? 0 : partitionOf({ partitioner }, key, count))
   const byPartition = new Map<number, PartitionBatches>()
   let stepCount = 0
   let position = 0
   let unencoded = 0
   for (const step of steps) {
     if (stepCount++ > 0) await ownLoopTurn()
-    for (const { partition, key, value, headers, timestamp = nowMs, place } of await encodedRecords(
-      view,
-      topic.name,
-      step,
-    )) {
-      const index = partition ?? (key === null ? 0 : partitionOf(stated, key, count))
+    for (const record of await encodedRecords(view, topic.name, step)) {
+      const { key, value, headers, timestamp = nowMs, place } = record
+      const index = indexOf(record)
       if (index >= count)
         throw new RangeError(`${place}: topic ${topic.name} has no partition ${index}, only 0 to ${count - 1}`)
       if (!byPartition.has(index)) byPartition.set(index, new PartitionBatches(await view.leaderOf(topic.name, index)))

@@ -12,8 +12,8 @@ type Part = (typeof PARTS)[number]
 
 interface Origin extends Pick<StoredMessage, 'topic' | 'offset' | 'bytes' | 'key' | 'value'> {
   parts?: ReadParts
-  /** Tells what a Standard Schema has made of the value. */
-  converted?: { readonly schema: object; readonly print: string | undefined }
+  /** Tells what a Standard Schema has made of the key or the value. */
+  converted?: { readonly [One in Part]?: { readonly schema: object; readonly print: string | undefined } }
 }
 
 /** `{ ...message }` loses the bytes, but has the same objects for the headers and the timestamp. */
@@ -49,15 +49,16 @@ function isUnchanged(origin: Origin, part: Part, data: unknown): boolean {
 }
 
 /**
- * Undoes the conversion by a Standard Schema, whose output need not be valid input, if the value has not been changed since.
+ * Undoes the conversion by a Standard Schema, whose output need not be valid input, if the part has not been changed since.
  * @param schema undoes only a conversion by this schema
  */
-export function beforeConversion(record: Fields, schema?: object): Fields {
-  const { converted, parts, offset } = originOf(record) ?? {}
-  if (record.offset !== offset || !converted || !parts?.value || (schema ?? converted.schema) !== converted.schema)
-    return record
-  const print = printOf(record.value)
-  return print !== undefined && print === converted.print ? { ...record, value: dataOf(parts.value) } : record
+export function beforeConversion(record: Fields, part: Part, schema?: object): Fields {
+  const origin = originOf(record)
+  const converted = origin?.converted?.[part]
+  if (!converted || record.offset !== origin.offset || (schema ?? converted.schema) !== converted.schema) return record
+  const [print, read] = [printOf(record[part]), origin.parts?.[part]]
+  if (print === undefined || print !== converted.print) return record
+  return { ...record, [part]: read ? dataOf(read) : origin[part] }
 }
 
 /** Returns the fields of a record. If it is a message or a copy of one, they have the bytes of what is unchanged. */
@@ -65,7 +66,7 @@ export function withOriginals(given: Fields, warn: Warn): Fields {
   const origin = originOf(given)
   if (origin === undefined || (given.bytes ?? origin.bytes) !== origin.bytes)
     return given.bytes === undefined ? given : { ...given, ...(given.bytes as object) }
-  const record = given.bytes === undefined ? given : beforeConversion(given)
+  const record = given.bytes === undefined ? given : beforeConversion(beforeConversion(given, 'key'), 'value')
   const { offset: _, ...fields } = record
   const [key, value] = PARTS.map((part) => partOf(origin, part, record, warn))
   const hasItsHeaders = record.offset === origin.offset || origins.has(record.headers as object)

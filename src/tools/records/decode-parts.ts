@@ -10,7 +10,10 @@ import type { Serdes } from './serdes.ts'
  * All three decode by the topic's formats, or else by schema ids. They differ in a value that has neither: `schemas` leaves
  * it as text, `typed` demands JSON, and `schemas-or-json` demands JSON unless there is a registry.
  */
-export type Decoding = 'schemas' | 'schemas-or-json' | 'typed'
+export type Decoding = 'schemas' | 'schemas-or-json' | TypedDecoding
+
+/** The last three leave the value, the key or both to the definition of a topic. */
+export type TypedDecoding = 'typed' | 'typed-key' | 'typed-value' | 'typed-none'
 
 /**
  * @param serdes undefined if the topic has no formats, and there is no registry
@@ -21,33 +24,34 @@ export async function decodeParts(
   decoding: Decoding,
   messages: readonly StoredMessage[],
 ): Promise<ReadParts[]> {
-  const subject =
-    decoding === 'typed' && messages[0] ? await serdes?.usualSubject(messages[0].topic, 'value') : undefined
-  const decoded: ReadParts[] = []
-  for (const message of messages) {
-    const key = serdes && (await partOf(serdes, message, 'key'))
+  const hasKeys = decoding !== 'typed-value' && decoding !== 'typed-none'
+  const hasValues = decoding !== 'typed-key' && decoding !== 'typed-none'
+  const isTyped = hasValues && decoding.startsWith('typed')
+  const subject = isTyped && messages[0] ? await serdes?.usualSubject(messages[0].topic, 'value') : undefined
+  const readValue = async (message: StoredMessage): Promise<ReadPart | undefined> => {
     const value =
       serdes &&
       (await partOf(serdes, message, 'value').catch((error) => {
         // A service may have passed on the header with the schema id of its input.
-        if (decoding === 'typed' && !subject && !serdes.formatOf(message.topic, 'value') && guessed(message, true))
-          return undefined
+        if (isTyped && !subject && !serdes.formatOf(message.topic, 'value') && guessed(message, true)) return undefined
         throw error
       }))
-    const isPlain = value === undefined && message.value !== null && decoding !== 'schemas'
-    if (isPlain && subject)
+    if (value !== undefined || message.value === null || decoding === 'schemas') return value
+    if (subject)
       throw new RangeError(
         `${placeOf(message, 'value')} has no schema id, although the registry has the subject ${subject.subject}`,
       )
-    decoded.push({
-      key,
-      value: isPlain ? guessed(message, decoding === 'schemas-or-json' && serdes?.lookup !== undefined) : value,
-    })
+    return guessed(message, decoding === 'schemas-or-json' && serdes?.lookup !== undefined)
+  }
+  const decoded: ReadParts[] = []
+  for (const message of messages) {
+    const key = serdes && hasKeys ? await partOf(serdes, message, 'key') : undefined
+    decoded.push({ key, value: hasValues ? await readValue(message) : undefined })
   }
   return decoded
 }
 
-function partOf(serdes: Serdes, message: StoredMessage, part: RecordPart): Promise<ReadPart | undefined> {
+export function partOf(serdes: Serdes, message: StoredMessage, part: RecordPart): Promise<ReadPart | undefined> {
   const bytes = message.bytes as Pick<DecodedRecord, 'key' | 'value' | 'headers'>
   return serdes
     .readPart(message.topic, part, bytes[part], bytes.headers)

@@ -1,6 +1,7 @@
 // Makes the messages that a test in Node gets, in this process and through `connect`.
 import type { DecodedRecord } from '../../../protocol/records/record.ts'
 import { warnOnce } from '../../base/system/warn-once.ts'
+import type { RecordPart } from '../../registry/records/framing.ts'
 import { keepOrigin, originOf, printOf } from './copies.ts'
 import type { DecodedMessage, Message, StoredMessage } from './message-types.ts'
 import { dataOf, type ReadParts, roundedNumberOf } from './read-parts.ts'
@@ -52,8 +53,17 @@ export function decodedMessage(message: StoredMessage, parts: ReadParts): Decode
   return withBytes({ ...message, key, value }, message.bytes)
 }
 
-/** Returns a message whose value a Standard Schema has converted. */
-export function convertedMessage(message: DecodedMessage, value: unknown, schema: object): DecodedMessage {
-  originOf(message)!.converted = { schema, print: printOf(value) }
-  return withBytes({ ...message, value }, message.bytes)
+export const withPart = (message: DecodedMessage, part: RecordPart, data: unknown): DecodedMessage =>
+  withBytes({ ...message, [part]: data }, message.bytes)
+
+/** Returns a message whose key or value a Standard Schema has converted. */
+export function convertedMessage(
+  message: DecodedMessage,
+  part: RecordPart,
+  data: unknown,
+  schema: object,
+): DecodedMessage {
+  const origin = originOf(message)!
+  origin.converted = { ...origin.converted, [part]: { schema, print: printOf(data) } }
+  return withPart(message, part, data)
 }

@@ -1,10 +1,11 @@
 import { isUtf8 } from 'node:buffer'
+import { PARTITIONERS } from '../../../protocol/records/partitioner.ts'
 import type { DecodedRecord, RecordHeader } from '../../../protocol/records/record.ts'
 import { parseExactJson } from '../../base/json/parse.ts'
 import { isObject, JsonText } from '../../base/json/value.ts'
 import { nearestName } from '../../base/nearest-name.ts'
 import type { RecordPart } from '../../registry/records/framing.ts'
-import type { PlainFormat } from './format-types.ts'
+import type { Partitioner, PlainFormat } from './format-types.ts'
 import { jsonText, RecordJsonError, refuseOpaque, shown, type Warn } from './json-text.ts'
 import { PARTS, PLAIN_FORMATS } from './stated-formats.ts'
 
@@ -40,6 +41,8 @@ export interface NewRecord {
   readonly key: Buffer | null
   readonly value: Buffer | null
   readonly headers: readonly RecordHeader[]
+  /** That of a topic's definition, which overrules the broker's formats. */
+  readonly partitioner?: Partitioner
   /**
    * The key and the value that a format may still encode. Without a format, the bytes above are written. A part that is
    * not named here is final.
@@ -127,7 +130,7 @@ const RECORD_FIELDS = [
   ...['Encoding', 'Subject', 'Version', 'Message', 'Format'].flatMap((name) => [`key${name}`, `value${name}`]),
 ]
 /** The packages for tests send these, and no message proposes them. */
-const PACKAGE_FIELDS = ['typed', 'keyOriginal', 'valueOriginal']
+const PACKAGE_FIELDS = ['typed', 'partitioner', 'keyOriginal', 'valueOriginal']
 const HEADER_FIELDS = ['key', 'value', 'valueEncoding']
 const MAX_INT32 = 2 ** 31 - 1
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?:Z|([+-]\d\d):?(\d\d))$/
@@ -158,6 +161,7 @@ export function fromRecordJson(json: unknown, warn?: Warn): NewRecord {
     key: key.bytes,
     value: value.bytes,
     headers: headersOf(json.headers ?? [], warn),
+    ...(json.partitioner !== undefined && { partitioner: partitionerOf(json.partitioner) }),
     ...((key.given || value.given) && { given: { key: key.given, value: value.given } }),
   }
 }
@@ -235,6 +239,11 @@ function encodingOf(json: Fields, part: RecordPart): Encoding | undefined {
   return Object.fromEntries(
     Object.entries({ subject, version, message, format }).filter(([, one]) => one !== undefined),
   )
+}
+
+function partitionerOf(json: unknown): Partitioner {
+  if (typeof json === 'string' && Object.hasOwn(PARTITIONERS, json)) return json as Partitioner
+  throw new RecordJsonError(`"partitioner" must be one of ${Object.keys(PARTITIONERS).join(', ')}, got ${shown(json)}`)
 }
 
 function originalOf(json: unknown, part: RecordPart): Original | undefined {

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { loadFormats } from '../../../src/entry/library/formats-option.ts'
 import { loadFile } from '../../../src/registry/formats/protobuf/files.ts'
 import { pb } from '../../../src/registry/formats/protobuf/library.ts'
+import { loadFormats } from '../../../src/tools/initial-data/load-formats.ts'
 import { recordsToWrite } from '../../../src/tools/records/given-records.ts'
 import { Serdes } from '../../../src/tools/records/serdes.ts'
 

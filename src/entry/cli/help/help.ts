@@ -7,7 +7,7 @@ import { OVERVIEW } from './overview.ts'
 type Groups<Name = string> = Readonly<Record<string, readonly Name[]>>
 
 const BROKER_GROUPS: Groups<keyof typeof START_OPTIONS> = {
-  'Broker:': ['port', 'data-dir', 'topic', 'console', 'schema-registry', 'brokers', 'host'],
+  'Broker:': ['port', 'data-dir', 'topic', 'topics', 'console', 'schema-registry', 'brokers', 'host'],
   'Configuration:': ['set', 'config', 'profile', 'as-version'],
   'Tests and debugging:': ['seed', 'schema', 'formats', 'controls', 'breakpoints', 'owned'],
   'Security:': ['tls', 'sasl', 'client-dir'],

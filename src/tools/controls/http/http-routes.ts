@@ -84,7 +84,7 @@ const MESSAGES_FIELDS = {
   timeoutMs: TIMEOUT,
   format: optional(
     'string',
-    "text (the default); records for all headers, and bytes as base64; decoded for JSON, by the topic's formats and the schema registry. The packages for tests use parts, decoded-parts and typed-parts; decoded-records and typed-records serve their earlier releases.",
+    "text (the default); records for all headers, and bytes as base64; decoded for JSON, by the topic's formats and the schema registry. The packages for tests use the formats that end with parts; decoded-records and typed-records serve their earlier releases.",
   ),
 }
 
@@ -97,6 +97,9 @@ const MESSAGE_FORMATS: Readonly<Record<string, MessageFormat>> = {
   parts: ['schemas-or-json', httpPartsJsonOf],
   'decoded-parts': ['schemas', partsJsonOf],
   'typed-parts': ['typed', partsJsonOf],
+  'typed-key-parts': ['typed-key', partsJsonOf],
+  'typed-value-parts': ['typed-value', partsJsonOf],
+  'typed-none-parts': ['typed-none', partsJsonOf],
   'decoded-records': ['schemas', bigintJsonOf],
   'typed-records': ['typed', bigintJsonOf],
 }

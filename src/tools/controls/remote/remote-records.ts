@@ -3,6 +3,7 @@
 import { systemClock, systemTimers } from '../../../base/system/time.ts'
 import { pause } from '../../../base/time.ts'
 import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../local-cluster/waits.ts'
+import type { TypedDecoding } from '../../records/decode-parts.ts'
 import { recordsToSend } from '../../records/given-records.ts'
 import type { RecordJson } from '../../records/record-json.ts'
 import type { MessageTest, MessageWaitOptions, ProducedRecord, StoredMessage } from '../controls.ts'
@@ -16,7 +17,7 @@ const POLL_MS = 50
 export interface RemoteTopic {
   readonly address: ControlsAddress
   readonly topic: string
-  readonly format: 'records' | 'decoded-parts' | 'typed-parts'
+  readonly format: 'records' | 'decoded-parts' | `${TypedDecoding}-parts`
   readonly convert?: Convert
 }
 

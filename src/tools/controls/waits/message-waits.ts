@@ -12,7 +12,7 @@ import type { KnownGroups } from '../application/known-groups.ts'
 import { readElsewhere, writtenElsewhere } from '../application/misdirected.ts'
 import type { DecodeOptions, MessageTest, MessageWaitOptions, StoredMessage, WaitOptions } from '../controls.ts'
 import { committedPages, countCommitted } from '../messages.ts'
-import type { Convert, TopicSource } from '../typed-topic.ts'
+import type { Convert, TopicSource, TypedRead } from '../typed-topic.ts'
 
 /**
  * How long to wait for a new leader's high watermark to catch up. Without a timeout, the wait would never end if too
@@ -60,12 +60,12 @@ function decoderOf(view: ClusterView, topic: string, decoding: Decoding | false 
 export function typedReads(sources: MessageSources, topic: string): Omit<TopicSource, 'produce'> {
   const { view } = sources
   const parsing =
-    (convert: Convert): Convert =>
+    ({ decoding, convert }: TypedRead): Convert =>
     (messages) =>
-      decoderOf(view, topic, 'typed')(messages).then(convert)
+      decoderOf(view, topic, decoding)(messages).then(convert)
   return {
-    messages: async (convert) => read(await currentPartitions(view, topic), parsing(convert)),
-    waitForMessages: (goal, options, convert) => waitForMessages(sources, topic, goal, options, parsing(convert)),
+    messages: async (how) => read(await currentPartitions(view, topic), parsing(how)),
+    waitForMessages: (goal, options, how) => waitForMessages(sources, topic, goal, options, parsing(how)),
   }
 }
 

@@ -47,6 +47,7 @@ final class Flags {
             var name = resolve.apply(topic);
             flags.add("--topic=" + (name.contains(":") ? name : name + ":" + options.partitions()));
         }
+        if (!annotation.topicsFile().isEmpty()) flags.add("--topics=" + resolve.apply(annotation.topicsFile()));
         for (var seed : annotation.seeds()) flags.add("--seed=" + resolve.apply(seed));
         for (var schema : annotation.schemas()) flags.add("--schema=" + resolve.apply(schema));
         if (annotation.schemaRegistry() || annotation.schemas().length > 0) flags.add("--schema-registry=0");

@@ -33,6 +33,9 @@ public @interface Odradek {
     /** The topics to create, each as {@code name}, {@code name:partitions} or {@code name:partitions:replicas}. */
     String[] topics() default {};
 
+    /** A JSON or YAML file of further topics with their options, such as {@code retention.ms}, or that JSON. */
+    String topicsFile() default "";
+
     /**
      * The partitions of each topic that does not state a number, including topics that clients create. With 0 a topic has
      * one partition, or two if the class declares an {@code EmbeddedKafkaBroker}.

@@ -1,4 +1,4 @@
-// Reads the option `formats`, the flag --formats and ODRADEK_FORMATS. This module is loaded only if one of them is given.
+// Reads the option `formats`, the flag --formats and ODRADEK_FORMATS. This module is loaded only if formats are given.
 import { type Dirent, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { parseExactJson } from '../../base/json/parse.ts'
@@ -6,8 +6,8 @@ import { decodeTextFile } from '../../base/text-file.ts'
 import { ConfigError } from '../../node/config/config-sources.ts'
 import { MAX_SCHEMA_BYTES } from '../../registry/formats/limits.ts'
 import { SchemaError } from '../../registry/formats/schema.ts'
-import { FormatsError, readFormats } from '../../tools/records/read-formats.ts'
-import type { StatedFormats } from '../../tools/records/stated-formats.ts'
+import { FormatsError, readFormats } from '../records/read-formats.ts'
+import type { StatedFormats } from '../records/stated-formats.ts'
 
 /** Leaves room for UTF-16. */
 const MAX_TEXT_BYTES = 2 * MAX_SCHEMA_BYTES + 2

@@ -1,0 +1,8 @@
+import { defineTopic } from 'odradek'
+import { z } from 'zod'
+
+export const orders = defineTopic('orders', { value: { subject: 'orders-value' } })
+
+export const invoices = defineTopic('invoices', {
+  value: z.object({ orderId: z.string(), cents: z.number(), paymentId: z.string() }),
+})

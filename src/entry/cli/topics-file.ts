@@ -1,0 +1,84 @@
+// Reads the file of --topics: the option `topics` of the library, as JSON or YAML. It is loaded only for that flag.
+import { readFileSync, statSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
+import { parseDocument, visit } from 'yaml'
+import { isObject } from '../../base/json/value.ts'
+import { decodeTextFile } from '../../base/text-file.ts'
+import { ConfigError, type TopicToCreate } from '../../node/config/config-sources.ts'
+import type { TopicOptions } from '../library/option-types.ts'
+import { listedTopic, topicToCreate } from '../library/topics-option.ts'
+
+const MAX_BYTES = 4 * 1024 * 1024
+
+/** @param given the path of the file, or its JSON. @throws ConfigError that names the file */
+export function readTopicsFile(given: string): TopicToCreate[] {
+  const file = given.trimStart().startsWith('{') ? undefined : given
+  try {
+    const topics = parse(file === undefined ? given : read(file))
+    if (Array.isArray(topics)) return topics.map(listedTopic)
+    if (!isObject(topics)) throw new ConfigError('expected the names of topics with their options, as in {"orders":3}')
+    return Object.entries(topics).map(([name, entry]) =>
+      topicToCreate(name, optionsOf(name, entry, dirname(file ?? '.'))),
+    )
+  } catch (cause) {
+    if (!(cause instanceof ConfigError)) throw cause
+    throw new ConfigError(`--topics${file === undefined ? '' : ` ${file}`}: ${cause.message}`, { cause })
+  }
+}
+
+function read(file: string): string {
+  try {
+    if (statSync(file).size > MAX_BYTES) throw new Error(`it has more than ${MAX_BYTES} bytes`)
+    return decodeTextFile(readFileSync(file))
+  } catch (cause) {
+    const { code, message } = cause as NodeJS.ErrnoException
+    throw new ConfigError(code === 'ENOENT' ? 'there is no such file; for a single topic, write --topic' : message, {
+      cause,
+    })
+  }
+}
+
+/** YAML includes JSON. Numbers and booleans keep their spelling: a topic may be named 007, and a long has 19 digits. */
+function parse(text: string): unknown {
+  const document = parseDocument(text.replace(/\r\n?/g, '\n'), { merge: true })
+  const [problem] = [...document.errors, ...document.warnings]
+  if (problem) throw new ConfigError(problem.message.replace(/:?\n[\s\S]*|; please use .*/g, ''))
+  visit(document, {
+    Scalar(place, node) {
+      const isName = place === 'key' && node.value === null
+      if (isName || ['number', 'boolean'].includes(typeof node.value)) node.value = node.source
+    },
+    Map(_, { items }) {
+      const names = items.map(({ key }) => (key as { source?: string } | null)?.source)
+      const twice =
+        new Set(names).size < names.length && names.find((name, at) => name !== '<<' && names.indexOf(name) < at)
+      if (twice) throw new ConfigError(`it has the key ${twice} twice`)
+    },
+  })
+  try {
+    return document.toJS()
+  } catch (cause) {
+    throw new ConfigError((cause as Error).message, { cause })
+  }
+}
+
+function optionsOf(name: string, entry: unknown, folder: string): TopicOptions {
+  const refuse = (problem: string) => new ConfigError(`topic ${name}: ${problem}`)
+  const whole = (option: string, given: unknown) => {
+    if (given === undefined) return {}
+    if (typeof given === 'string' && /^(?:-1|\d{1,9})$/.test(given.trim())) return { [option]: Number(given) }
+    throw refuse(`${option} must be a whole number, got ${JSON.stringify(given)}`)
+  }
+  if (entry === null) return {}
+  if (!isObject(entry)) return whole('partitions', entry)
+  const { partitions, replicationFactor, config, seed, ...unknown } = entry
+  if (!isObject(config ?? {})) throw refuse('config must map keys to values, as in {"retention.ms":60000}')
+  if (seed !== undefined && typeof seed !== 'string') throw refuse('seed must be the path of a file of records')
+  return {
+    ...unknown,
+    ...whole('partitions', partitions),
+    ...whole('replicationFactor', replicationFactor),
+    ...(isObject(config) && { config: config as Record<string, string> }),
+    ...(seed !== undefined && { seed: resolve(folder, seed) }),
+  }
+}
