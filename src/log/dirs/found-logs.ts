@@ -31,6 +31,7 @@ interface Host {
   readonly strays: StrayLogs
   readonly topicIds: TopicIdRepair
   optionsOf(dir: string): Omit<LogOptions, 'topic' | 'partition' | 'topicId'>
+  producerExpirationMs(): number
   retire(log: Log, kind: Retirement): void
   dirOf(log: Log): DirInfo | undefined
   guardDir(dir: string, action: () => void): void
@@ -64,6 +65,7 @@ export class FoundLogs {
       logsAtATime: this.#host.config['num.recovery.threads.per.data.dir'],
       toleratesOtherDirs: this.#host.config['odradek.auto.recover.enable'],
       optionsOf: this.#host.optionsOf,
+      producerExpirationMs: this.#host.producerExpirationMs,
       onCounted: (count) => this.#host.environment.memory.warnOfShortage(count, this.#host.logger),
       onLoaded: (log) => this.#loaded(log),
       onMissing: () => {

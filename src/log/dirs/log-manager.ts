@@ -190,9 +190,10 @@ export class LogManager {
       dirs: this.#dirs,
       strays: this.strays,
       topicIds: this.topicIds,
-      optionsOf: (dir) => {
+      optionsOf: (dir) => ({ ...this.#logOptions(dir), ...this.#startConfig() }),
+      producerExpirationMs: () => {
         if (this.environment.producerMemory.level > DOUBTFUL_PRODUCERS_LEVEL) this.#stopKeepingProducers()
-        return { ...this.#logOptions(dir), ...this.#startConfig() }
+        return this.#producerExpirationMs
       },
       retire: (log, kind) => this.#retire(log, kind),
     })

@@ -34,6 +34,8 @@ export interface StoredLogsOptions {
    * loader reads those three from the log's directory.
    */
   optionsOf(dir: string): Omit<LogOptions, 'topic' | 'partition' | 'topicId'>
+  /** Asked before each log is loaded. */
+  producerExpirationMs(): number
   /** Called before the first log is loaded. */
   onCounted?(logs: number): void
   onLoaded(log: Log): void
@@ -73,7 +75,10 @@ export async function loadStoredLogs(dirs: readonly LogDir[], options: StoredLog
   const loadSome = async (dir: LogDir, logs: LogOptions[]): Promise<void> => {
     for (let next = logs.shift(); next !== undefined && dir.isOnline && refusal === undefined; next = logs.shift()) {
       try {
-        const log = await Log.openAsync(next).catch((error: unknown) => failed(dir, error))
+        const producerIdExpirationMs = options.producerExpirationMs()
+        const log = await Log.openAsync({ ...next, producerIdExpirationMs }).catch((error: unknown) =>
+          failed(dir, error),
+        )
         if (log && dir.isOnline) options.onLoaded(log)
         else log?.abandon()
       } catch (error) {

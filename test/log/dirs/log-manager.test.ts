@@ -2,6 +2,7 @@ import { resolve } from 'node:path'
 import t from 'tap'
 import { decodeOffsetCheckpoint, encodeOffsetCheckpoint } from '../../../protocol/checkpoint/offset-checkpoint.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { NodeMemory } from '../../../src/base/budgets/node-memory.ts'
 import { defaultsOf } from '../../../src/base/config.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
@@ -1041,5 +1042,35 @@ t.test(
     for (const partition of [0, 1]) logs.getOrCreate('t', partition, TOPIC_ID, configWith({}))
     const countOf = (name: string) => ['/a', '/b'].filter((dir) => w.disk.exists(`${dir}/${name}`)).length
     t.same(['t-0', 't-1/notes.txt', 'backup-2025'].map(countOf), [1, 1, 1])
+  },
+)
+
+t.test(
+  'a start keeps producers that may have expired until it knows its config, while they displace no others',
+  async (t) => {
+    const w = new World()
+    const first = await w.open()
+    for (const topic of ['a', 'b', 'c', 'd']) {
+      const log = create(first, topic)
+      for (let producerId = 0; producerId < 100; producerId++) {
+        const bytes = batch({ producerId, producerEpoch: 0, baseSequence: 0, timestamp: NOW_MS - 2 * 86_400_000 })
+        log.appendAsLeader(bytes, { leaderEpoch: 0, origin: 'client', nowMs: NOW_MS })
+      }
+      log.write()
+    }
+    await first.shutdown()
+    const producersIn = (logs: LogManager) =>
+      [...logs.all()].reduce((sum, log) => sum + log.producers.producers.size, 0)
+    for (const [producerIds, kept] of [
+      [2 ** 24, 400],
+      [2 ** 18, 0],
+    ] as const) {
+      const memory = new NodeMemory({ bytes: 2 ** 30, v8Bytes: () => 2 ** 30, chosen: { producerIds } })
+      const logs = await w.open({ awaitsConfig: true, memory, keys: { 'num.recovery.threads.per.data.dir': 1 } })
+      t.equal(producersIn(logs), kept)
+      logs.reconfigured()
+      t.equal(producersIn(logs), 0)
+      await logs.shutdown()
+    }
   },
 )
