@@ -16,7 +16,7 @@ import {
   problemOfUsage,
   weaknessIn,
 } from '../security/tls/certificate-problems.ts'
-import { type TlsConfig, tlsConfig } from '../security/tls/config.ts'
+import type { TlsConfig } from '../security/tls/config.ts'
 import { subjectOf } from '../security/tls/distinguished-name.ts'
 import { type PrincipalRules, parsePrincipalRules } from '../security/tls/principal-rules.ts'
 import { checksHostName, problemOfHostNameCheck, tlsContext, tlsSettings } from '../security/tls/settings.ts'
@@ -223,6 +223,8 @@ export class NodeTls {
       try {
         const before = this.#loaded.get(use.name)!
         const after = this.#load(use, this.#settings(use, dynamic))
+        const lostUsage = lostUsageOf(use, before, after)
+        if (lostUsage !== undefined) throw new TlsConfigError(lostUsage)
         if (isSame(before, after)) continue
         this.#checkChange(use, before, after)
         const isCompatible = isTrustedBy(before.stores, after.stores) && isTrustedBy(after.stores, before.stores)
@@ -236,10 +238,7 @@ export class NodeTls {
     return undefined
   }
 
-  /**
-   * Applies the dynamic configs. While the node is starting (`isStarting`), all TLS settings take effect. Later, only
-   * key store and trust store settings take effect, as in Apache Kafka.
-   */
+  /** Applies the dynamic configs to new connections. A node that is starting does not compare new stores with the old. */
   apply(dynamic: Texts, isStarting: boolean): void {
     this.#dynamic = dynamic
     for (const use of this.#options.uses) this.#reload(use, isStarting)
@@ -274,8 +273,7 @@ export class NodeTls {
     const before = this.#loaded.get(use.name)!
     this.#stamps.set(use.name, this.#reader.stamp(before.config))
     try {
-      const wanted = this.#settings(use, this.#dynamic)
-      const config = isStarting ? wanted : withStoresOf(wanted, before.config)
+      const config = this.#settings(use, this.#dynamic)
       const stamp = this.#reader.stamp(config)
       const after = this.#load(use, config)
       const isNew = !isSame(before, after)
@@ -333,8 +331,7 @@ export class NodeTls {
   }
 
   #checkChange(use: TlsUse, before: Loaded, after: Loaded): void {
-    // A renewal that is no worse than the running certificate is accepted.
-    const lostUsage = problemAmongNodes(use, before) ? undefined : problemAmongNodes(use, after)
+    const lostUsage = lostUsageOf(use, before, after)
     const problem =
       problemOfChange(before.stores, after.stores, before.config) ?? this.#problemOfUse(use, after) ?? lostUsage
     if (problem !== undefined) throw new TlsConfigError(problem)
@@ -370,15 +367,14 @@ function problemAmongNodes({ hasPeers, listens }: TlsUse, { config, stores }: Lo
   return problem && `nodes would refuse each other, because ${problem}`
 }
 
+/** A change that is no worse than what runs is accepted. */
+const lostUsageOf = (use: TlsUse, before: Loaded, after: Loaded): string | undefined =>
+  problemAmongNodes(use, before) ? undefined : problemAmongNodes(use, after)
+
 const prefixOf = ({ name }: TlsUse): string => `listener.name.${name.toLowerCase()}.`
 
 const isSame = ({ client: one }: Loaded, { client: other }: Loaded): boolean =>
   one.chain === other.chain && one.trusted?.join() === other.trusted?.join()
-
-function withStoresOf(wanted: TlsConfig, running: TlsConfig): TlsConfig {
-  const ofStores = Object.entries(wanted).filter(([name]) => tlsConfig[name as keyof TlsConfig].needsRestart)
-  return { ...running, ...Object.fromEntries(ofStores) }
-}
 
 /** Returns the principal of a client, or a message that says why no principal can be derived from its certificate. */
 function principalOf({ rules }: Loaded, certificate: Buffer | undefined): Principal | string {
