@@ -225,3 +225,11 @@ t.test("a group's value beyond the broker's bounds is described as it acts", asy
   const resources = [{ resourceType: RESOURCE.GROUP, resourceName: 'g', configurationKeys: [name] }]
   t.equal((await c.ask(1, API_KEY.DESCRIBE_CONFIGS, { resources })).results[0]!.configs[0]!.value, '50000')
 })
+
+t.test("another spelling of the file's value does not count as overruling it", async (t) => {
+  const c = await scenario(t, { brokers: 1, topics: {}, config: { [UNCLEAN]: 'true' } })
+  const lines: string[] = []
+  c.world.logReaders.push((_node, line) => void (line.includes('and that applies') && lines.push(line)))
+  for (const value of ['True', 'False']) await c.configure(BROKER, '', { [UNCLEAN]: value })
+  t.match(lines, [/stores unclean.leader.election.enable=False/])
+})

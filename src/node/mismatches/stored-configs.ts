@@ -2,12 +2,13 @@
 
 import type { Mismatch } from '../../../protocol/observations.ts'
 import { GROUP_METADATA_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_STATE_TOPIC } from '../../api/internal-topics.ts'
+import type { ConfigTable } from '../../base/config.ts'
 import { count } from '../../base/words.ts'
 import { MIN_ISR } from '../../controller/topic-configs.ts'
 import { CONFIG_SOURCE } from '../../metadata/effective-config.ts'
 import { type MetadataImage, RESOURCE, type TopicImage } from '../../metadata/image.ts'
 import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
-import type { ResolvedConfig } from '../config/config.ts'
+import { brokerConfig, type ResolvedConfig } from '../config/config.ts'
 import type { LiveConfig } from '../config/live-config.ts'
 
 /** The topics that a cluster creates for itself, with the prefix of the keys that apply when it does so. */
@@ -31,12 +32,14 @@ export function overruledByDynamic(
   if (dynamic.every(([name, value]) => name === MIN_ISR && value === (given.get(name) ?? value))) return []
   return live.effective
     .describeBroker(image)
-    .flatMap(({ name, synonyms: [first, ...rest], sensitive }): Mismatch | [] => {
+    .flatMap(({ name, synonyms: [first, ...rest], sensitive, value }): Mismatch | [] => {
       const isOwn = first?.source === CONFIG_SOURCE.DYNAMIC_BROKER
       const ofFile = rest.find(({ source }) => source === CONFIG_SOURCE.STATIC_BROKER)
       if (first?.name !== name || !(isOwn || first.source === CONFIG_SOURCE.DYNAMIC_DEFAULT_BROKER) || !ofFile)
         return []
-      if (!sensitive && ofFile.name === name && ofFile.value === first.value) return []
+      // The stored text may be another spelling of the file's value, or be ignored.
+      const ofStart = (brokerConfig as ConfigTable)[name]?.format(values[name as keyof typeof values])
+      if (!sensitive && ofFile.name === name && (ofFile.value === first.value || ofStart === value)) return []
       const [stored, wanted] = [first, ofFile].map((one) =>
         one.value === null ? one.name : `${one.name}=${one.value}`,
       )
