@@ -24,6 +24,13 @@ export const COMMANDS = {
   sarama: [path('target/producers'), 'sarama'],
 }
 
+/** See full-restarts.js. */
+export const STEADY_COMMANDS = {
+  java: [...JAVA, 'Steady'],
+  'franz-go': [path('target/steady')],
+  librdkafka: [PYTHON[0], path('steady.py')],
+}
+
 export class Producers {
   #program
 
