@@ -3,6 +3,7 @@
 #   compat/apache/run.sh                all of these
 #   compat/apache/run.sh directory      data directories
 #   compat/apache/run.sh compaction     compaction of the same records by both
+#   compat/apache/run.sh large-batches  a compaction of zstd batches that would fill more than 2 GiB as gzip
 #   compat/apache/run.sh transactions   transactions in which brokers of both take part
 #   compat/apache/run.sh tokens         logins with OAUTHBEARER and delegation tokens; needs kcat
 #   compat/apache/run.sh quiet          a topic without traffic, with leaders and followers of both
@@ -13,8 +14,8 @@
 # Needs a JDK of 17 or newer and Maven, which downloads the jars to target/ at the first run.
 set -euo pipefail
 case ${1:-all} in
-  all | directory | compaction | transactions | tokens | quiet | old-configs | mixed | quotas) ;;
-  *) echo "usage: compat/apache/run.sh [directory|compaction|transactions|tokens|quiet|old-configs|mixed|quotas]" >&2; exit 2 ;;
+  all | directory | compaction | large-batches | transactions | tokens | quiet | old-configs | mixed | quotas) ;;
+  *) echo "usage: compat/apache/run.sh [directory|compaction|large-batches|transactions|tokens|quiet|old-configs|mixed|quotas]" >&2; exit 2 ;;
 esac
 cd "$(dirname "$0")"
 ./install.sh
@@ -23,6 +24,7 @@ export APACHE_KAFKA_JARS=$PWD/target/jars
 status=0
 case ${1:-all} in all | directory) node scenarios.js "${@:2}" || status=1 ;; esac
 case ${1:-all} in all | compaction) node compaction.js || status=1 ;; esac
+case ${1:-all} in all | large-batches) node large-batches.js || status=1 ;; esac
 case ${1:-all} in all | transactions) node transactions.js || status=1 ;; esac
 case ${1:-all} in all | tokens) node tokens.js || status=1 ;; esac
 case ${1:-all} in all | quiet) node quiet.js || status=1 ;; esac
