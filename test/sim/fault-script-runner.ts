@@ -6,6 +6,7 @@ import { lateFetch } from './fault-scripts/late-fetch.ts'
 import { longAbsence } from './fault-scripts/long-absence.ts'
 import { lostDirectory } from './fault-scripts/lost-directory.ts'
 import { lostWrites } from './fault-scripts/lost-writes.ts'
+import { outdatedSurvivor } from './fault-scripts/outdated-survivor.ts'
 import { type Condition, type FaultScript, ScriptContext } from './fault-scripts/script-context.ts'
 import { twoCandidates } from './fault-scripts/two-candidates.ts'
 import { isFullyReplicated } from './fully-replicated.ts'
@@ -47,10 +48,12 @@ export class FaultScriptRunner implements Checker {
   }
 
   start(): void {
-    const { endOfTruncation } = this.#world.traits.faults
+    const { faults, settings } = this.#world.traits
+    const { endOfTruncation } = faults
     this.#world.checkers.push(this)
-    if (endOfTruncation === undefined) this.#schedule()
-    else this.#begin(interruptedTruncation(endOfTruncation))
+    if (endOfTruncation !== undefined) this.#begin(interruptedTruncation(endOfTruncation))
+    else if (settings.uncleanForbiddenFor && faults.first === undefined) this.#begin(outdatedSurvivor)
+    else this.#schedule()
   }
 
   /** Aborts a running script. */

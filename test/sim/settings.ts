@@ -4,6 +4,7 @@ import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import { RESOURCE } from '../../src/metadata/image.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { attempt, type ClusterClient } from './cluster-client.ts'
+import { LOWEST_LIMIT } from './traits.ts'
 import { must } from './violation.ts'
 import type { World } from './world.ts'
 
@@ -19,13 +20,17 @@ type Value = string | number | boolean
 
 /** Values with which each client of the simulator still works, beside any other value of another node. */
 const HARMLESS: Readonly<Record<string, readonly Value[]>> = {
-  'message.max.bytes': [2000, 100_000, 8_000_000],
+  'message.max.bytes': [LOWEST_LIMIT, 100_000, 8_000_000],
   'log.cleaner.backoff.ms': [300, 1000],
   'log.index.interval.bytes': [1, 4096],
   'producer.id.expiration.ms': [3_600_000, 604_800_000],
   'group.consumer.assignment.interval.ms': [0, 1000],
   'transaction.partition.verification.enable': [true],
 }
+
+/** Returns the config that a topic of the clients needs if a node may have the lowest message limit. */
+export const ownLimit = ({ traits: { settings } }: World): Record<string, string> =>
+  settings.changesValues || settings['message.max.bytes'] === LOWEST_LIMIT ? { 'max.message.bytes': '100000' } : {}
 
 function spell(value: Value, random: SeededRandom): string {
   const text = String(value)

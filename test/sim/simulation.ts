@@ -3,6 +3,7 @@ import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { CoordinatorChecker } from './checkers/coordinator-checker.ts'
 import { DeadlineChecker, findUnfinished } from './checkers/deadline-checker.ts'
 import { DeletedTopicChecker } from './checkers/deleted-topic-checker.ts'
+import { ElectionChecker } from './checkers/election-checker.ts'
 import { FetchChecker } from './checkers/fetch-checker.ts'
 import { ImageChecker } from './checkers/image-checker.ts'
 import { PartitionChecker } from './checkers/partition-checker.ts'
@@ -21,6 +22,7 @@ import { Nemesis } from './nemesis.ts'
 import { finished, until } from './phases.ts'
 import { findUnhealthy } from './progress.ts'
 import { hasQuietTopic, QUIET } from './quiet-partitions.ts'
+import { FRAGILE, forbidUncleanElections } from './settings.ts'
 import { runTiered } from './tiered/run.ts'
 import { findOpenTransactions } from './transactions/open-transactions.ts'
 import type { TransactionWorkload } from './transactions/transaction-workload.ts'
@@ -89,7 +91,7 @@ export interface Outcome {
  */
 export async function simulate(options: SimulationOptions): Promise<Outcome> {
   const { seed, keepAll = false } = options
-  const world = new World(seed, { keepAll, hasTraits: true, mayHaveThreads: !options.tiered && !options.diskDamage })
+  const world = new World(seed, { keepAll, hasTraits: true, hasAllTraits: !options.tiered && !options.diskDamage })
   world.trace.note('simulation', 'traits', world.traits)
   const onUnhandled = (error: unknown) => world.fail(error)
   process.on('unhandledRejection', onUnhandled)
@@ -138,6 +140,7 @@ async function runFaults(world: World, options: SimulationOptions, profile: Prof
     new DeletedTopicChecker(world),
     new CoordinatorChecker(world),
     new DeadlineChecker(world),
+    new ElectionChecker(world),
   )
   const topics = planTopics(random, plan)
   if (hasQuietTopic(seed) && !isLight && !diskCrashes)
@@ -169,9 +172,11 @@ async function runPhases(
   const scripts = new FaultScriptRunner(world, nemesis, plan)
   for (const node of world.nodes) world.time.after(world.random.below(300), () => node.boot())
   await until(world, 'start', () => findUnhealthy(world))
+  if (!(await finished(world, 'settings', applySettings(world, workload)))) return
   if (!(await finished(world, 'topic creation', workload.start()))) return
   const mixed = new MixedWorkload(world, workload)
   if (!options.groups && !(await finished(world, 'mixed topics', mixed.start()))) return
+  mixed.startOperators()
   nemesis.start()
   if (!options.groups) scripts.start()
   await world.run(options.minutes * 60_000)
@@ -204,6 +209,17 @@ async function runPhases(
   )
   await until(world, 'moves', () => findUnfinished(world))
   await finished(world, 'verification', workload.verify(), VERIFIED_WITHIN_MS)
+}
+
+async function applySettings(world: World, workload: Workload): Promise<void> {
+  const { uncleanForbiddenFor, movesBesideDeadReplicas } = world.traits.settings
+  if (!uncleanForbiddenFor && !movesBesideDeadReplicas) return
+  const client = workload.client('settings')
+  await forbidUncleanElections(world, client)
+  // With three brokers, no other topic leaves one to move a replica to.
+  const configs = { 'min.insync.replicas': '1' }
+  if (uncleanForbiddenFor || world.nodes.length === 3)
+    await workload.createTopic(client, { name: FRAGILE, partitions: world.nodes.length, replicationFactor: 2, configs })
 }
 
 /** Waits until all transactions have ended. Abandoned transactions end when they time out. */

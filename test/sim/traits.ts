@@ -6,6 +6,7 @@ import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 const HALF = [false, true]
 const MOSTLY = [false, true, true]
 const USUAL = undefined
+export const LOWEST_LIMIT = 2000
 
 /** A seed picks one value of each row. The first one is that of a world without traits, which scenario tests use. */
 const TRAITS = {
@@ -81,6 +82,18 @@ const TRAITS = {
     /** One in this many checks ends its thread. */
     deathOdds: [0, 200, 30],
   },
+  settings: {
+    /** The lowest one is for the internal topics. The topics of the clients then have a limit of their own. */
+    'message.max.bytes': [USUAL, LOWEST_LIMIT, 100_000, 8_000_000],
+    'offsets.topic.compression.codec': [USUAL, USUAL, 1, 2, 3, 4],
+    'share.coordinator.state.topic.compression.codec': [USUAL, USUAL, 1, 2, 3, 4],
+    /** With a policy, a run with groups has one more, whose members change their protocol. */
+    'group.consumer.migration.policy': [USUAL, 'bidirectional', 'Bidirectional', 'upgrade', 'DOWNGRADE', 'disabled'],
+    /** The files allow unclean elections, and a dynamic value forbids them. */
+    uncleanForbiddenFor: [USUAL, USUAL, USUAL, 'each node', 'all nodes', 'each node, but not for all'] as const,
+    changesValues: HALF,
+    movesBesideDeadReplicas: HALF,
+  },
 }
 
 type Table = typeof TRAITS
@@ -95,15 +108,26 @@ function choose(pick: (values: readonly unknown[], section: string) => unknown):
 
 export const NO_TRAITS: Traits = choose(([first]) => first)
 
-/** @param ofThreads draws the section `threads`, which is off without it */
-export const drawTraits = (random: SeededRandom, ofThreads?: SeededRandom): Traits =>
-  choose((values, section) => (section === 'threads' ? (ofThreads?.pick(values) ?? values[0]) : random.pick(values)))
+/** @param apart draws the sections that only some runs have. A section without a generator is off. */
+export const drawTraits = (
+  random: SeededRandom,
+  apart: Partial<Record<'threads' | 'settings', SeededRandom>> = {},
+): Traits =>
+  choose((values, section) =>
+    section === 'threads' || section === 'settings' ? (apart[section]?.pick(values) ?? values[0]) : random.pick(values),
+  )
 
 export const drawCodec = ({ traits }: { traits: Traits }, random: SeededRandom): Codec =>
   traits.clients.compresses ? random.pick(Object.values(Codec)) : Codec.NONE
 
-export function flagsOf({ configs, threads: { count, compression } }: Traits): Record<string, string> {
-  const all = { ...configs, ...(count > 0 && { 'odradek.codec.threads': count, 'compression.type': compression }) }
+export function flagsOf({ configs, settings, threads: { count, compression } }: Traits): Record<string, string> {
+  const { uncleanForbiddenFor, changesValues: _, movesBesideDeadReplicas: __, ...keys } = settings
+  const all = {
+    ...configs,
+    ...keys,
+    ...(uncleanForbiddenFor && { 'unclean.leader.election.enable': true }),
+    ...(count > 0 && { 'odradek.codec.threads': count, 'compression.type': compression }),
+  }
   return Object.fromEntries(
     Object.entries(all).flatMap(([key, value]) => (value === USUAL ? [] : [[key, String(value)]])),
   )

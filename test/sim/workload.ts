@@ -15,6 +15,7 @@ import { GROUP_TOPICS } from './groups/plan.ts'
 import { History, type PartitionHistory } from './history.ts'
 import { Producer, type ProducerOptions } from './producer.ts'
 import { QUIET, readInSessions } from './quiet-partitions.ts'
+import { ownLimit } from './settings.ts'
 import { TransactionWorkload } from './transactions/transaction-workload.ts'
 import { must } from './violation.ts'
 import { Voters } from './voters.ts'
@@ -146,7 +147,7 @@ export class Workload {
     admin: ClusterClient,
     { name, partitions, replicationFactor, configs: values }: TopicPlan,
   ): Promise<void> {
-    const configs = Object.entries(values).map(([key, value]) => ({ name: key, value }))
+    const configs = Object.entries({ ...ownLimit(this.#world), ...values }).map(([key, value]) => ({ name: key, value }))
     const wanted = { name, numPartitions: partitions, replicationFactor, assignments: [], configs }
     for (;;) {
       const code = await attempt(async () => {

@@ -19,6 +19,9 @@ import { Violation } from './violation.ts'
  */
 const MIN_RANGE_BYTES = 512
 
+/** Gives the section `settings` of the traits a generator that no other section draws from. */
+const SETTINGS_SALT = 0x5e771265
+
 export const USUAL_JITTER_MS = 2
 
 /** The simulator yields to the real event loop of Node.js each time it has simulated this many milliseconds. */
@@ -110,10 +113,13 @@ export class World {
    */
   readonly counts: Record<string, number> = {}
 
-  constructor(seed: number, { keepAll = false, hasTraits = false, mayHaveThreads = false } = {}) {
+  constructor(seed: number, { keepAll = false, hasTraits = false, hasAllTraits = false } = {}) {
     this.random = new SeededRandom(seed)
     this.threadRandom = new SeededRandom(~seed).fork()
-    this.traits = hasTraits ? drawTraits(this.random.fork(), mayHaveThreads ? this.threadRandom : undefined) : NO_TRAITS
+    const apart = hasAllTraits
+      ? { threads: this.threadRandom, settings: new SeededRandom(seed + SETTINGS_SALT).fork() }
+      : {}
+    this.traits = hasTraits ? drawTraits(this.random.fork(), apart) : NO_TRAITS
     this.firstCorrelationId = seed % 3 === 0 ? 2 ** 31 - 1 - (seed % 20) : 0
     this.#latency = this.random.fork()
     this.trace = new Trace(() => this.time.monotonicMs(), { keepAll })

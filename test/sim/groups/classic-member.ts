@@ -21,12 +21,21 @@ const OUTDATED: readonly number[] = [
 ]
 
 /** What the members of a classic group share. */
-interface ClassicGroup {
+export interface ClassicGroup {
   readonly groupId: string
   /** All partitions, each as `topic:partition`. */
   readonly items: Items
   /** The highest acknowledged commit of each partition. */
   readonly committed: Map<string, number>
+  readonly protocolType: string
+  readonly subscription: Buffer
+  /** Errors with which the group may refuse a member, besides those of a rebalance. */
+  readonly refusals?: readonly number[]
+  encode(items: Items, generationId: number): Buffer
+  /** Returns undefined if the bytes are no assignment of this generation. */
+  decode(bytes: Buffer, generationId: number): Items | undefined
+  /** Names a partition as the group's members of other protocols do. */
+  shownAs?(item: string): string
 }
 
 export function classicGroup(
@@ -37,7 +46,18 @@ export function classicGroup(
   const items = topics.flatMap(({ name, partitions }) =>
     Array.from({ length: partitions }, (_, index) => `${name}:${index}`),
   )
-  const group: ClassicGroup = { groupId: 'classics', items, committed: new Map() }
+  const group: ClassicGroup = {
+    groupId: 'classics',
+    items,
+    committed: new Map(),
+    protocolType: 'simulated',
+    subscription: Buffer.alloc(0),
+    encode: (items, generationId) => Buffer.from(JSON.stringify({ generationId, items })),
+    decode: (bytes, generationId) => {
+      const given = JSON.parse(bytes.toString() || '{}') as { generationId?: number; items?: Items }
+      return given.generationId === generationId ? given.items : undefined
+    },
+  }
   return new SimulatedGroup(world, {
     protocol: { groupId: group.groupId, isExclusive: true, topics: topics.map(({ name }) => name) },
     items: items.length,
@@ -47,7 +67,7 @@ export function classicGroup(
 }
 
 /** A member of a classic group with an eager assignor: it gives up all partitions before it joins again. */
-class ClassicMember implements GroupMember {
+export class ClassicMember implements GroupMember {
   readonly process: ClientProcess
   readonly #world: World
   readonly #group: ClassicGroup
@@ -70,7 +90,7 @@ class ClassicMember implements GroupMember {
 
   get active(): Items {
     const isValid = this.#world.time.monotonicMs() < this.#leaseEndMs && !this.process.isKilled
-    return isValid ? (this.#assigned ?? []) : []
+    return isValid ? (this.#assigned ?? []).map((item) => this.#group.shownAs?.(item) ?? item) : []
   }
 
   get #identity() {
@@ -104,13 +124,13 @@ class ClassicMember implements GroupMember {
 
   async #rebalance(): Promise<void> {
     const { client } = this.process
-    const protocolType = 'simulated'
+    const { protocolType, subscription, encode, decode } = this.#group
     const join = {
       ...this.#identity,
       sessionTimeoutMs: SESSION_MS,
       rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
       protocolType,
-      protocols: [{ name: 'round-robin', metadata: Buffer.alloc(0) }],
+      protocols: [{ name: 'round-robin', metadata: subscription }],
     }
     const joined = await this.#ask((address) => client.request(address, API_KEY.JOIN_GROUP, join, REBALANCE_REQUEST))
     if (!FORGOTTEN.includes(joined.errorCode)) this.#memberId = joined.memberId || this.#memberId
@@ -120,19 +140,19 @@ class ClassicMember implements GroupMember {
     // Each generation moves the partitions, so that an assignment of another generation shows.
     const assignments = members.map(({ memberId }, place) => {
       const items = this.#group.items.filter((_, index) => (index + generationId) % members.length === place)
-      return { memberId, assignment: Buffer.from(JSON.stringify({ generationId, items })) }
+      return { memberId, assignment: encode(items, generationId) }
     })
     const sync = { ...this.#identity, protocolType, protocolName, assignments }
     const synced = await this.#ask((address) => client.request(address, API_KEY.SYNC_GROUP, sync, REBALANCE_REQUEST))
     if (synced.errorCode !== ErrorCode.NONE) return
-    const given = JSON.parse(synced.assignment.toString() || '{}') as { generationId?: number; items?: Items }
+    const given = decode(synced.assignment, generationId)
     must(
-      given.generationId === generationId,
+      given !== undefined,
       'a member gets no assignment of its generation',
       () => `${client.name} gets "${synced.assignment}" in generation ${generationId}`,
     )
-    this.#assigned = given.items
-    this.process.note(`has [${given.items}] in generation ${generationId}`)
+    this.#assigned = given
+    this.process.note(`has [${given}] in generation ${generationId}`)
     if (this.#asked.size > 1) this.#world.count('rebalances of a classic group during a failover')
     this.#asked.clear()
   }
@@ -189,7 +209,7 @@ class ClassicMember implements GroupMember {
     if (errorCode === ErrorCode.NONE) return answer
     const what = `is refused with ${errorName(errorCode)}`
     must(
-      [...FORGOTTEN, ...OUTDATED].includes(errorCode),
+      [...FORGOTTEN, ...OUTDATED, ...(this.#group.refusals ?? [])].includes(errorCode),
       'an unexpected error',
       () => `${this.process.client.name} ${what}`,
     )

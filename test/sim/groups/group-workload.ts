@@ -1,6 +1,7 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { RESOURCE } from '../../../src/metadata/image.ts'
+import { OwnerChecker } from '../checkers/owner-checker.ts'
 import { ClientProcess } from '../client-process.ts'
 import { attempt, type ClusterClient } from '../cluster-client.ts'
 import type { History } from '../history.ts'
@@ -8,7 +9,9 @@ import type { World } from '../world.ts'
 import { Deliveries } from './deliveries.ts'
 import { SimulatedGroup } from './group.ts'
 import { Member } from './member.ts'
-import { consumerProtocol, SHARE_PROTOCOL, STREAMS_PROTOCOL } from './protocols.ts'
+import { MIGRATING_GROUP, migratingGroup } from './migrating-group.ts'
+import { GROUP_TOPICS } from './plan.ts'
+import { CONSUMER_GROUP, consumerProtocol, SHARE_PROTOCOL, STREAMS_PROTOCOL } from './protocols.ts'
 import { ShareConsumer } from './share-consumer.ts'
 
 const POLL_MS = 250
@@ -24,7 +27,7 @@ export class GroupWorkload {
   readonly #world: World
   readonly #options: GroupWorkloadOptions
   readonly #deliveries = new Deliveries()
-  readonly #groups: readonly SimulatedGroup[]
+  readonly #groups: SimulatedGroup[]
 
   constructor(world: World, options: GroupWorkloadOptions) {
     this.#world = world
@@ -42,6 +45,9 @@ export class GroupWorkload {
           }),
         }),
     )
+    if (world.traits.settings['group.consumer.migration.policy'])
+      this.#groups.push(migratingGroup(world, options.partitionsOf(GROUP_TOPICS[1]), options.newClient))
+    world.checkers.push(new OwnerChecker(world, [CONSUMER_GROUP, MIGRATING_GROUP]))
   }
 
   /** Configures the share group to begin at the earliest offset, and starts the members of all groups. */

@@ -28,6 +28,8 @@ export interface GroupOptions {
   newMember(seat: Seat): GroupMember
   /** The number of partitions or tasks that the group distributes among its members. */
   readonly items: number
+  /** Whether the group may refuse some members for good, so that the others have all partitions. */
+  readonly mayKeepOut?: boolean
   newClient(name: string): ClusterClient
   /**
    * Runs whatever a member does besides sending heartbeats. The work continues until the member's process is killed.
@@ -65,7 +67,7 @@ export class SimulatedGroup {
    * spread over the members.
    */
   unsettled(): string[] {
-    const { protocol, items } = this.#options
+    const { protocol, items, mayKeepOut } = this.#options
     const owned = this.#members.map(({ active }) => active)
     const isComplete = new Set(owned.flat()).size === items
     const busy = owned.filter(({ length }) => length > 0).length
@@ -73,7 +75,7 @@ export class SimulatedGroup {
     // idle members: with two partitions per topic, the range assignor uses only two members.
     const isSpread =
       busy >= (protocol.isExclusive ? Math.min(MEMBERS, Math.ceil(items / protocol.topics.length)) : MEMBERS)
-    return isComplete && isSpread ? [] : [`${this.#describe()}, of ${items}`]
+    return isComplete && (isSpread || mayKeepOut) ? [] : [`${this.#describe()}, of ${items}`]
   }
 
   /**

@@ -76,16 +76,22 @@ const fromPartitions = (assignment: { topicPartitions: ReturnType<typeof toParti
 const fromTasks = (tasks: ReturnType<typeof toTasks> | null): Items =>
   (tasks ?? []).flatMap(({ subtopologyId, partitions }) => itemsOf(subtopologyId, partitions))
 
-export const consumerProtocol = (serverAssignor: string): GroupProtocol => ({
-  groupId: 'readers',
+export const CONSUMER_GROUP = 'readers'
+
+export const consumerProtocol = (
+  serverAssignor: string,
+  groupId = CONSUMER_GROUP,
+  topics: readonly string[] = GROUP_TOPICS,
+): GroupProtocol => ({
+  groupId,
   isExclusive: true,
-  topics: GROUP_TOPICS,
+  topics,
   async heartbeat(client, address, { isFull, owned, ...member }) {
     const answer = await client.request(address, API_KEY.CONSUMER_GROUP_HEARTBEAT, {
       ...member,
       ...(isFull && {
         rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
-        subscribedTopicNames: [...GROUP_TOPICS],
+        subscribedTopicNames: [...topics],
         serverAssignor,
       }),
       topicPartitions: owned ? toPartitions(owned.active) : null,

@@ -2,7 +2,7 @@
 import { ELECTION_TYPE } from '../../../protocol/api/43-elect-leaders.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import type { PartitionImage } from '../../../src/metadata/image.ts'
+import { isActive, type PartitionImage } from '../../../src/metadata/image.ts'
 import type { ClusterClient } from '../cluster-client.ts'
 import type { World } from '../world.ts'
 import { type MixedTopics, REUSED, TRIMMED } from './topics.ts'
@@ -33,6 +33,30 @@ export async function moveReplica(world: World, client: ClusterClient): Promise<
   const body = { dirs: [{ path, topics: [{ name, partitions: [index] }] }] }
   const { results } = await client.request({ host, port: 9092 }, API_KEY.ALTER_REPLICA_LOG_DIRS, body)
   return isCounted(world, 'requests to move a replica', results[0]!.partitions[0]!)
+}
+
+/** Replaces a live replica of a partition that also has a dead one, which stays. */
+export async function moveBesideDeadReplica({ newestImage, trace }: World, client: ClusterClient): Promise<boolean> {
+  const { cluster, topics } = newestImage!
+  const live = [...cluster.brokers.keys()].filter((id) => isActive(newestImage!, id))
+  const moves = [...topics.byName.values()].flatMap(({ name, partitions }) =>
+    [...partitions.values()].flatMap(({ index, replicas, isr, adding, removing }) => {
+      const spare = live.find((id) => !replicas.includes(id))
+      const isDegraded = isr.length > 0 && replicas.some((id) => !live.includes(id))
+      if (spare === undefined || !isDegraded || adding.length + removing.length > 0) return []
+      return {
+        name,
+        partitions: [{ partitionIndex: index, replicas: replicas.map((id) => (id === isr.at(-1) ? spare : id)) }],
+      }
+    }),
+  )
+  if (moves.length === 0) return true
+  const move = client.random.pick(moves)
+  trace.note(client.name, 'moves a partition that has a dead replica', move)
+  const body = { topics: [move], timeoutMs: TIMEOUT_MS }
+  return (
+    (await client.request(client.anyBroker(), API_KEY.ALTER_PARTITION_REASSIGNMENTS, body)).errorCode === ErrorCode.NONE
+  )
 }
 
 /** Gives the partitions of a topic other preferred leaders and elects them, often several times in a row. */

@@ -1,8 +1,9 @@
 import { attempt, type ClusterClient } from '../cluster-client.ts'
+import { changeSetting } from '../settings.ts'
 import type { TopicPlan, Workload } from '../workload.ts'
 import type { World } from '../world.ts'
 import { BRIEF_TOPIC, sendAndClose } from './brief-producer.ts'
-import { addPartition, deleteRecords, deleteReused, electOthers, moveReplica } from './chores.ts'
+import { addPartition, deleteRecords, deleteReused, electOthers, moveBesideDeadReplica, moveReplica } from './chores.ts'
 import { MixedReader } from './reader.ts'
 import { MixedTopics, REUSED, TRIMMED } from './topics.ts'
 import { MAX_VALUE_BYTES, MixedWriter } from './writer.ts'
@@ -52,6 +53,15 @@ export class MixedWorkload {
     ]
     for (const [name, isOn, pauseMs, step] of chores)
       if (isOn) void this.#repeat(workload.drawnClient(name), pauseMs, step)
+  }
+
+  /** Starts the administrators who need none of the mixed topics. */
+  startOperators(): void {
+    const world = this.#world
+    const { changesValues, movesBesideDeadReplicas } = world.traits.settings
+    if (changesValues) void this.#repeat(this.#workload.client('tuner'), 1000, (client) => changeSetting(world, client))
+    if (movesBesideDeadReplicas)
+      void this.#repeat(this.#workload.client('rescuer'), 700, (client) => moveBesideDeadReplica(world, client))
   }
 
   /** Resolves when all requests have ended. */
