@@ -390,7 +390,57 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
         find: 'remote.logEndOffset >= highWatermark && remote.logEndOffset >= epochStartOffset',
         replace: 'remote.logEndOffset >= 0',
       },
+      // Few followers that lack committed records have caught up a moment ago, so this check would hide the bug.
+      {
+        file: 'src/replica/leader-state.ts',
+        find: '!remote.isCaughtUp(log.logEndOffset, this.#context.monotonicMs(), this.#context.maxLagMs)',
+        replace: 'false',
+      },
     ],
+  },
+  {
+    name: 'move-waits-for-dead-replica',
+    breaks: 'a reassignment does not wait for a replica that it does not touch',
+    simulatorFlags: ['--minutes', '0.3'],
+    likelySeeds: [8, 20, 22],
+    patches: [
+      {
+        file: 'src/controller/partition-change.ts',
+        find: 'return staying.filter((id) => this.adding.includes(id))',
+        replace: 'return staying',
+      },
+    ],
+  },
+  {
+    name: 'unclean-election-by-the-file',
+    breaks: 'a dynamic unclean.leader.election.enable=false overrules the file',
+    simulatorFlags: ['--minutes', '0.3'],
+    likelySeeds: [88, 14, 21, 28],
+    patches: [
+      {
+        file: 'src/controller/topic-configs.ts',
+        find: 'config.topicValue(image, topic, UNCLEAN_ELECTION)',
+        replace: 'Reflect.get(config, UNCLEAN_ELECTION)',
+      },
+    ],
+  },
+  {
+    name: 'upgrade-keeps-unfinished-assignment',
+    breaks: 'each partition of a stable group has an owner, also after a change of its protocol',
+    tests: ['test/coordinator/group/migration.test.ts'],
+    patches: [
+      {
+        file: 'src/coordinator/group/consumer/upgrade.ts',
+        find: "  change.rebalance('the assignment of the classic group was not final')",
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'leaving-member-causes-no-rebalance',
+    breaks: 'each partition of a stable group has an owner',
+    simulatorFlags: ['--groups', '--minutes', '0.3'],
+    patches: [{ file: 'src/coordinator/group/consumer/sessions.ts', find: 'change.rebalance(reason)', replace: '' }],
   },
   {
     name: 'high-watermark-of-the-old-isr',
