@@ -147,7 +147,10 @@ export class Workload {
     admin: ClusterClient,
     { name, partitions, replicationFactor, configs: values }: TopicPlan,
   ): Promise<void> {
-    const configs = Object.entries({ ...ownLimit(this.#world), ...values }).map(([key, value]) => ({ name: key, value }))
+    const configs = Object.entries({ ...ownLimit(this.#world), ...values }).map(([key, value]) => ({
+      name: key,
+      value,
+    }))
     const wanted = { name, numPartitions: partitions, replicationFactor, assignments: [], configs }
     for (;;) {
       const code = await attempt(async () => {
