@@ -1,8 +1,10 @@
 import type { StoreProblem } from '../../../protocol/store-observations.ts'
 import { clusterCommands } from '../../base/advice.ts'
 import { assert } from '../../base/assert.ts'
+import { usableOf } from '../../base/config.ts'
 import { ObjectStoreError } from '../../base/object-store.ts'
 import { stopwatch } from '../../base/time.ts'
+import { topicConfig } from '../../log/topic-config.ts'
 import { type MetadataImage, RESOURCE } from '../../metadata/image.ts'
 import { RECOVERED_NOTE, tieredTopics } from '../../metadata/tiered-topics.ts'
 import { isFailure, unavailable, unlessLost } from '../failures.ts'
@@ -341,6 +343,7 @@ const claimedTopics = (image: MetadataImage): ClaimedTopic[] =>
     .sort((one, other) => (one.name < other.name ? -1 : 1))
     .map(({ name, id, partitions }) => {
       const { replicas, adding } = partitions.get(0)!
-      const configs = Object.fromEntries([...image.configs.of(RESOURCE.TOPIC, name)].sort(byFirst))
+      // A restore could not create the topic with a config that only an older Apache Kafka accepts.
+      const configs = Object.fromEntries(usableOf(topicConfig, image.configs.of(RESOURCE.TOPIC, name)).sort(byFirst))
       return { name, id, partitions: partitions.size, replicationFactor: replicas.length - adding.length, configs }
     })

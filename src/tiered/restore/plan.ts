@@ -1,8 +1,5 @@
 // The part of a restore that changes nothing, neither in the store nor in the cluster.
-
-import { usableOf } from '../../base/config.ts'
 import { count, offsetRange } from '../../base/words.ts'
-import { topicConfig } from '../../log/topic-config.ts'
 import { RESTORED_AS } from '../../metadata/tiered-topics.ts'
 import type { TieringContext } from '../context.ts'
 import { refusal } from '../failures.ts'
@@ -110,9 +107,7 @@ export function creationOf(
   const inherited = (['retention.ms', 'retention.bytes'] as const)
     .map((key, i) => [key, retention[i]!] as const)
     .filter(([key, value]) => String(defaults[key]) !== value)
-  const own = usableOf(topicConfig, Object.entries(topic.configs)).filter(
-    ([key]) => !key.endsWith('.throttled.replicas'),
-  )
+  const own = Object.entries(topic.configs).filter(([key]) => !key.endsWith('.throttled.replicas'))
   const configs = Object.fromEntries([...inherited, ...own, [RESTORED_AS, `${id}:${leaderEpoch}`]])
   return { name, configs: Object.entries<string>(configs).map(([key, value]) => ({ name: key, value })) }
 }

@@ -1,6 +1,7 @@
 import t from 'tap'
 import { batches } from '../../../protocol/records/batch.ts'
 import { RESOURCE } from '../../../src/metadata/image.ts'
+import { record } from '../../../src/metadata/record.ts'
 import { checksumOf } from '../../../src/tiered/owner/claims.ts'
 import type { RestorePlan } from '../../../src/tiered/restore/plan.ts'
 import { batchOf } from '../../api/harness.ts'
@@ -275,6 +276,20 @@ t.test('a topic that the cluster rejects ends the restore at once, and the store
   await refuses({ partitions: 100_000 }, /cannot create t: .*100000 partitions/)
   await topic.cluster.createTopic('t', {})
   await refuses({}, /the topic t exists already/)
+})
+
+t.test('a config that only an older Apache Kafka accepts does not keep its topic from being restored', async (t) => {
+  const topic = await simulated(t)
+  const { cluster } = topic
+  await topic.fill()
+  const old = { resourceType: 2, resourceName: 't', name: 'message.format.version', value: '3.0-IV1' }
+  await cluster.outcome(cluster.components(1).quorum.append([record('ConfigRecord', 0, old)]))
+  await cluster.stop(1)
+  await cluster.boot(1)
+  await topic.rounds(20)
+  await loseDisk(topic)
+  await restore(topic)
+  t.same(await topic.read(), numbered(0, 9))
 })
 
 t.test('segments without a manifest are read in a directory, unless their upload was not complete', async (t) => {
