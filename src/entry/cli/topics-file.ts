@@ -42,7 +42,7 @@ function read(file: string): string {
 function parse(text: string): unknown {
   const document = parseDocument(text.replace(/\r\n?/g, '\n'), { merge: true })
   const [problem] = [...document.errors, ...document.warnings]
-  if (problem) throw new ConfigError(problem.message.replace(/:?\n[\s\S]*|; please use .*/g, ''))
+  if (problem) throw new ConfigError(problem.message.replace(/:?\n[\s\S]*|; please use .*/g, '') + hintFor(text))
   visit(document, {
     Scalar(place, node) {
       const isName = place === 'key' && node.value === null
@@ -60,6 +60,14 @@ function parse(text: string): unknown {
   } catch (cause) {
     throw new ConfigError((cause as Error).message, { cause })
   }
+}
+
+/** Names the causes that the parser describes only by their effects. */
+function hintFor(text: string): string {
+  if (text.includes('\u00a0')) return '; the file has a no-break space (U+00A0)'
+  return /^\s*(?:\/[/*]|```)/m.test(text)
+    ? '; remove the lines that begin with // or ```, since a comment begins with #'
+    : ''
 }
 
 function optionsOf(name: string, entry: unknown, folder: string): TopicOptions {

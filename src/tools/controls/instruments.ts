@@ -25,7 +25,7 @@ import {
   lateForReplacement,
 } from '../local-cluster/readiness.ts'
 import { checkOptionNames, Waits } from '../local-cluster/waits.ts'
-import type { StatedFormats } from '../records/stated-formats.ts'
+import { hasBinaryFormat, type StatedFormats, statedOf } from '../records/stated-formats.ts'
 import { ActivityLog } from './activity.ts'
 import type { GroupSources } from './application/group-progress.ts'
 import { IdleWarnings } from './application/idle-warnings.ts'
@@ -304,6 +304,7 @@ export class Instruments {
       ...this.#sources,
       since: this.#notes.since,
       warnings: this.#notes.warnings,
+      readAsText: [...this.#notes.readAsText],
       listedTopics: this.#options.initialData().topics.map(({ name }) => name),
       findings: () => this.#findings(),
     })
@@ -314,6 +315,10 @@ export class Instruments {
     const { clock } = this.#system
     const snapshots = new Snapshots(view, this.#shift)
     const warnings = this.#idleWarnings
+    const noteRead = (topic: string, options: { decode?: boolean } | undefined): string => {
+      if (!options?.decode && hasBinaryFormat(statedOf(view.formats, topic))) this.#notes.readAsText.add(topic)
+      return topic
+    }
     const sources = this.#sources
     return {
       faults: this.#faults,
@@ -328,9 +333,15 @@ export class Instruments {
       },
       report: async () => (await this.#report())(),
       produce: (...args) => this.#produce(...args),
-      messages: ((topic: string, options?: object) => messagesOf(view, topic, options)) as TestControls['messages'],
+      messages: ((topic: string, options?: object) =>
+        messagesOf(view, noteRead(topic, options), options)) as TestControls['messages'],
       waitForMessages: ((topic: string, goal: number, options?: object) =>
-        waitForMessages(sources, topic, goal, this.#timed(options))) as TestControls['waitForMessages'],
+        waitForMessages(
+          sources,
+          noteRead(topic, options),
+          goal,
+          this.#timed(options),
+        )) as TestControls['waitForMessages'],
       waitForGroup: (groupId, options) => waitForGroup(sources, this.#positions, groupId, this.#timed(options)),
       expectStop: (groupId) => expectStop(sources, groupId),
       waitForIdle: (options) => waitForIdle({ ...sources, clock, warnings }, this.#withQuiet(this.#timed(options))),

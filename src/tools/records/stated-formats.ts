@@ -52,6 +52,9 @@ export function statedOf(formats: StatedFormats, topic: string): StatedTopic {
 
 export const hasFormat = ({ key, value }: StatedTopic): boolean => key !== undefined || value !== undefined
 
+export const hasBinaryFormat = ({ key, value }: StatedTopic): boolean =>
+  [key, value].some((format) => format !== undefined && format !== 'text' && format !== 'json')
+
 /** Returns the partition of a key, among `count`, as the topic's producers choose it. */
 export const partitionOf = ({ partitioner = 'murmur2' }: StatedTopic, key: Buffer, count: number): number =>
   PARTITIONERS[partitioner](key, count)

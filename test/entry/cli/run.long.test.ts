@@ -147,3 +147,10 @@ t.test('the broker ends even if odradek run is killed', async (t) => {
   program.child.stdin!.end()
   await program.exited
 })
+
+t.test('--topics creates topics with their configs, and refuses one that --topic names too', async (t) => {
+  const file = join(t.testdir({ 'topics.yaml': 'orders:\n  config:\n    retention.ms: 60000\n' }), 'topics.yaml')
+  const describe = ['--', process.execPath, PROGRAM, 'configs', 'describe', 'topic', 'orders']
+  t.match(await run([...RUN, '--topics', file, ...describe]), { code: 0, stdout: /retention.ms=60000/ })
+  t.match(await run(['start', '--topics', file, '--topic', 'orders']), { code: 1, stderr: /orders is also named/ })
+})

@@ -55,6 +55,7 @@ t.test('a wrong file of topics is refused with its cause', async (t) => {
     ['{a: {config: [retention.ms=1]}}', /config must map keys to values/],
     ['{a: {config: {retention: {ms: 1}}}}', /topic a: retention must be a string, a number or a boolean/],
     ['{a: {seed: [1]}}', /seed must be the path/],
+    ['{a: 1}\n// b', /a comment begins with #/],
     ['{a: *b}', /alias/],
     ['{a: 1}\n---\n{b: 1}', /multiple documents/],
   ]

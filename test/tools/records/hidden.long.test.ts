@@ -50,3 +50,11 @@ t.test('an entry of the formats that no topic uses is named beside its look-alik
   t.match(await broker.report(), hint)
   t.match(await broker.report(), /an entry for shops.\*, which matches no topic, and none for shop.carts/)
 })
+
+t.test('the report names a topic with a binary format that the test has read as text', async (t) => {
+  const { broker } = await start(t, ['a', 'b', 'c'], { formats: { '*': { value: 'long' }, c: { value: 'json' } } })
+  await Promise.all([broker.waitForMessages('a', 0), broker.messages('b', { decode: true }), broker.messages('c')])
+  t.same((await broker.report()).match(/has read \w+ as text/g), ['has read a as text'])
+  await broker.clear()
+  t.notMatch(await broker.report(), /as text/)
+})

@@ -10,11 +10,14 @@ export class TestNotes implements Facts {
   since = 'its start'
   warnings: string[] = []
   hasActivity = false
+  /** The topics with a binary format that the test has read as text. */
+  readonly readAsText = new Set<string>()
   readonly #unread: string[] = []
 
   beginAfter(control: string): void {
     this.since = `the last ${control}`
     this.warnings = []
+    this.readAsText.clear()
     this.hasActivity = false
   }
 

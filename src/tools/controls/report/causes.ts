@@ -55,6 +55,10 @@ export async function observationsOf(
     ...lastingRefusals(events),
   ]
   const others = [
+    ...sources.readAsText.map(
+      (topic) =>
+        `the test has read ${topic} as text, although it has a binary format: use topic(), or { decode: true }`,
+    ),
     ...contents.flatMap(({ filled }) => filled.map(heldBack)),
     ...(hasWorked ? obstacles : []),
     ...groups.others,

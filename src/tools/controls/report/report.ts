@@ -33,6 +33,8 @@ export interface ReportSources extends GroupSources, MessageSources {
   /** The topics of the options. */
   readonly listedTopics: readonly string[]
   readonly warnings: readonly string[]
+  /** The topics with a binary format that the test has read as text. */
+  readonly readAsText: readonly string[]
   findings(): Promise<PublicFinding[]>
 }
 
