@@ -65,7 +65,7 @@ test('an order that is declined three times goes to the dead-letter topic', asyn
 test('a record that is not an order goes to the dead-letter topic, and does not block the next order', async ({
   broker,
 }) => {
-  await broker.produce('orders', [{ key: 'garbage', value: 'not Avro' }])
+  await broker.produce('orders', [{ key: 'garbage', value: Buffer.from('not Avro') }])
   await placeOrders(broker)
   expect(await keysOf(broker, 'orders.dlq')).toEqual(['garbage'])
   expect(await keysOf(broker, 'invoices')).toEqual(['order-1', 'order-2'])

@@ -16,7 +16,7 @@ export function shownData(bytes: Uint8Array | null, maxLength: number): string {
   if (bytes.length === 0) return '(empty)'
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   // No character has more than four bytes.
-  return binaryText(buffer) ?? safeLine(buffer.toString('utf8', 0, 4 * (maxLength + 1)), maxLength)
+  return safeLine(binaryText(buffer) ?? buffer.toString('utf8', 0, 4 * (maxLength + 1)), maxLength)
 }
 
 export interface Section {
