@@ -4,7 +4,7 @@ import { ROOT } from '../../test/node/broker-process.ts'
 import type { Cost } from '../../test/soak/damage/table.ts'
 import { LARGE_ROWS, type LargeSummary } from '../compare/large/large.ts'
 import type { Summary } from '../compare/summary.ts'
-import { FAILURES, FIGURES, type Figure, LARGE_HEADLINES, SUBJECTS } from './subjects.ts'
+import { FAILURES, FIGURES, type Figure, SUBJECTS } from './subjects.ts'
 
 export interface Results {
   /** The commit, Node's version and the machine. */
@@ -43,13 +43,6 @@ export function writeLargeParts({ build, large }: Results, command: string): voi
       name,
       ...units.map((unit) => sides.map((side) => cellOf(name, unit, side)).join(' / ')),
     ])
-  const headlines = LARGE_HEADLINES.map(({ words, row, unit }) => [
-    words,
-    unit,
-    cellOf(row, unit, 'ours'),
-    cellOf(row, unit, 'theirs'),
-  ])
-  replaceWritten('README.md', WRITTEN_LARGE, [table(['Work', 'Unit', 'Odradek', APACHE_KAFKA], headlines), origin])
   replaceWritten('docs/performance.md', WRITTEN_LARGE, [
     origin,
     `Each cell has Odradek / Odradek without codec threads / ${APACHE_KAFKA}:`,

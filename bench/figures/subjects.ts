@@ -58,12 +58,12 @@ export const SUBJECTS: readonly Subject[] = [
   {
     title: 'Three nodes',
     figures: [
-      headline(compare('A Java producer writes to three replicas', '3 nodes, Java producer, defaults', 'MB/s')),
-      headline(compare('Latency of a replicated write, with `linger.ms=0`', LATENCY, 'p99 ms')),
+      compare('A Java producer writes to three replicas', '3 nodes, Java producer, defaults', 'MB/s'),
+      compare('Latency of a replicated write, with `linger.ms=0`', LATENCY, 'p99 ms'),
       compare('Its median', LATENCY, 'p50 ms'),
       compare('Single writes beside 3,000 quiet partitions', '3 nodes, 3,000 quiet partitions: writes', 'writes/s'),
-      headline(disks('A small write beside a backfill on slow disks', 'backfill', 'p99 ms')),
-      headline(disks('The backfill itself', 'backfill', 'MB/s')),
+      disks('A small write beside a backfill on slow disks', 'backfill', 'p99 ms'),
+      disks('The backfill itself', 'backfill', 'MB/s'),
     ],
   },
   {
@@ -78,15 +78,6 @@ export const SUBJECTS: readonly Subject[] = [
 ]
 
 export const FIGURES: readonly Figure[] = SUBJECTS.flatMap(({ figures }) => figures)
-
-/** The rows of `compare large` that README.md shows. */
-export const LARGE_HEADLINES: readonly Pick<Figure, 'words' | 'row' | 'unit'>[] = [
-  { words: 'Batches of 900 kB, with zstd', row: '900 kB, zstd', unit: 'MB/s' },
-  { words: 'The same with gzip', row: '900 kB, gzip', unit: 'MB/s' },
-  { words: 'A small write beside those', row: '900 kB, gzip', unit: 'p99 ms' },
-  { words: 'The broker recompresses to zstd', row: '200 kB, recompressed to zstd', unit: 'MB/s' },
-  { words: 'It compacts a backlog of lz4', row: 'Compaction, lz4', unit: 's' },
-]
 
 /** The cases of `npm run soak -- damage` that also run on Apache Kafka. */
 export const FAILURES: Readonly<Record<string, string>> = {
