@@ -129,7 +129,7 @@ ${GENERATED}
 The limits in MiB, for one node without replicas or schemas. A range goes from a budget's share to what it may
 [borrow](memory.md#how-it-is-divided) while the others are empty. [Limits](limits.md) says what happens at each. The three rows
 of tiered storage exist only with it, and then lower the others. \`codecThreads\` has no share: it may take half of
-what neither stored state nor the other buffers need.
+what neither stored state nor the other buffers need. \`schemas\` is at most 64 MiB unless you raise \`odradek.schema.registry.max.bytes\`.
 
 ${table(['Budget', 'Holds', 'Where', 'For each', ...sizes.map(number)], rows)}
 

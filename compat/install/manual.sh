@@ -12,6 +12,9 @@ offline() {
 # examples PAGE...: runs the examples of these pages of the clone in the current project.
 examples() { CLONE=$clone offline node "$repository/compat/install/transcript.js" "${@/#/$clone/}"; }
 
+# Each page with the heading at which its opening ends.
+openings=('cluster.md#What an acknowledged record survives' 'configuration.md#Where settings come from')
+
 # empty_project NAME: enters a project as `npm init` makes it.
 empty_project() { new_project "$1" && rm package.json && npm init -y >/dev/null || exit 1; }
 
@@ -43,6 +46,7 @@ set_up_by_the_manual() {
     [ -z "$ALL_EXAMPLES" ] || first_pages_on 24
     first_pages node
     for page in docs/{schema-registry,replication}.md; do check "the examples of $page" examples "$page"; done
+    for page in "${openings[@]}"; do check "the opening of docs/${page%#*}" examples "docs/$page"; done
   else
     skip 'the examples' 'needs the right to create a network namespace, and ip'
     new_project node

@@ -1,10 +1,11 @@
 // node transcript.js PAGE...: follows pages in the current project as their reader does, and compares what appears.
+// With PAGE#HEADING it follows only what comes before that heading.
 // $CLONE is the clone in which the reader has made the release. The pages use the default ports, so run this script in a
 // network namespace of its own.
 //   sh       Each command must succeed. A comment `# prints TEXT` is checked.
 //   console  A line that begins with `$ ` is a command, and the lines below are its output.
 //   text     Each line must have appeared in one of the terminals.
-//   js       A block that begins with a file name is saved as that file.
+//   others   A block that begins with a comment that names a file is saved as that file.
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -14,6 +15,8 @@ import { eventually } from '../lib/runner.js'
 const { CLONE, ALL_EXAMPLES } = process.env
 const WITHIN_MS = 120_000
 const STARTS_BROKER = /^(npm start|npx odradek (start|--))/
+/** A node of a cluster runs beside the others, and is ready only with them. */
+const STARTS_NODE = /^npx odradek start .*node\.id=/
 /** The reader leaves these running in a terminal of their own, as they do a broker. */
 const KEEPS_RUNNING = /^(node \w+\.mjs|npx odradek watch)$/
 /** A reader is slower than the cluster, so a command that only looks is repeated until the cluster has settled. */
@@ -89,6 +92,7 @@ async function run(command, expected) {
   if (/^(git clone|npm run release)/.test(command)) return
   if (command.startsWith('npm test')) return ALL_EXAMPLES && type('cd CLONE && npm test -- test/docs.test.ts')
   if (command.startsWith('export ')) return exports.push(command)
+  if (STARTS_NODE.test(command)) return start(command, '')
   if (STARTS_BROKER.test(command) || command.startsWith('npx odradek run')) await stopAll()
   if (STARTS_BROKER.test(command)) return start(command, `${expected ?? ''}ready in`)
   if (KEEPS_RUNNING.test(command)) return start(command, expected)
@@ -104,16 +108,20 @@ const BLOCKS = {
     for (const [, command, expected] of text.matchAll(/^\$ (.*)\n((?:[^$].*\n)*)/gm)) await run(command, expected)
   },
   text: (text) => appears(text, () => screens),
-  js(text) {
-    const [, name] = /^\/\/ ([\w.]+)\n/.exec(text) ?? []
-    if (name !== undefined) writeFileSync(name, text)
-  },
+}
+
+function save(text) {
+  const [, name] = /^(?:\/\/|#) ([\w./-]+\.\w+)\n/.exec(text) ?? []
+  if (name !== undefined) writeFileSync(name, text)
 }
 
 process.once('exit', stopAll)
 for (const page of process.argv.slice(2)) {
-  const blocks = [...readFileSync(page, 'utf8').matchAll(/^```(\w+)\n(.*?)^```/gms)]
+  const [file, heading] = page.split('#')
+  const [opening, rest] = readFileSync(file, 'utf8').split(`# ${heading}\n`)
+  assert(heading === undefined || rest !== undefined, `${file} has no heading ${heading}`)
+  const blocks = [...opening.matchAll(/^```(\w+)\n(.*?)^```/gms)]
   assert(blocks.length > 0, `${page} has no examples`)
-  for (const [, kind, text] of blocks) await BLOCKS[kind](text)
+  for (const [, kind, text] of blocks) await (BLOCKS[kind] ?? save)(text)
 }
 await stopAll()

@@ -68,7 +68,8 @@ for (let at = 0; at < blocks.length; at += 2) {
           .replace(/\/(etc|var\/lib)\/odradek/g, dir)
           .replace(/:(1?)909(\d)/g, (_, controller, id) => `:${ports[Number(id) + (controller ? 2 : -1)]}`)
       const starting = [1, 2, 3].map(async (id) => {
-        const own = base!.replace(/^(node\.id|listeners|log\.dirs)=.*/gm, (line) => line.replace(/1(?=,|$)/g, `${id}`))
+        const listeners = `PLAINTEXT://localhost:909${id},CONTROLLER://localhost:1909${id}`
+        const own = `${base}node.id=${id}\nlisteners=${listeners}\nlog.dirs=/var/lib/odradek/${id}\n`
         const file = ca.write(`${id}.properties`, here(own + blocks[at]))
         const admin = 'SCRAM-SHA-256=[name=admin,password=...]'
         await run(['storage', 'format', '-t', 'AAAAAAAAAAAAAAAAAAAAAg', '-c', file, '--add-scram', admin])

@@ -13,7 +13,10 @@ import { MACHINES, Site } from './site.ts'
 
 type Start = (site: Site) => Promise<unknown>
 
-const fileOfSystemd = (): string[] => new Section('Running as a systemd service', 'systemd.md').next('properties')
+const fileOfSystemd = (): string[] => [
+  ...new Section('Several processes', 'cluster.md').next('properties').filter((line) => !line.startsWith('#')),
+  ...new Section('Running as a systemd service', 'systemd.md').next('properties'),
+]
 
 const development: Start = (site) => {
   const machine = site.machine(1)

@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Program, ROOT, run } from '../../node/broker-process.ts'
+import { ROOT, run } from '../../node/broker-process.ts'
 import { expect } from '../content.ts'
 import { ODRADEK, type SoakNode } from '../nodes.ts'
 import { say } from '../outcome.ts'
 import type { DamagedCluster } from './damaged-cluster.ts'
 
 /**
- * Runs the first code block below a heading of docs/recovery.md, and returns what its commands have printed. A comment
- * in the block says where the next commands run, and `places` has the nodes for each comment.
+ * Runs the code blocks below a heading of docs/recovery.md, and returns what their commands have printed. A comment
+ * in each block says where it runs, and `places` has the nodes for each comment.
  */
 export async function followManual(
   cluster: DamagedCluster,
@@ -16,11 +16,12 @@ export async function followManual(
   places: Readonly<Record<string, readonly SoakNode[]>>,
 ): Promise<string[]> {
   const page = readFileSync(join(ROOT, 'docs/recovery.md'), 'utf8')
-  const block = page.split(`# ${heading}\n`)[1]?.split('```')[1]
-  expect(block !== undefined, () => `docs/recovery.md has no commands below "${heading}"`)
+  const section = page.split(`# ${heading}\n`)[1]?.split('\n## ')[0] ?? ''
+  const steps = [...section.matchAll(/^```sh\n# (.*?)\n```/gms)]
+  expect(steps.length > 0, () => `docs/recovery.md has no commands below "${heading}"`)
   const printed: string[] = []
-  for (const step of block!.split(/^# /m).slice(1)) {
-    const [place = '', ...commands] = step.trim().split('\n')
+  for (const [, step = ''] of steps) {
+    const [place = '', ...commands] = step.split(/(?: &&)?\n */)
     expect(place in places, () => `docs/recovery.md has an unknown step: ${place}`)
     for (const node of places[place]!) for (const command of commands) printed.push(await runOn(cluster, node, command))
     await cluster.ready()
@@ -32,11 +33,11 @@ async function runOn(cluster: DamagedCluster, node: SoakNode, command: string): 
   say(`node ${node.id}: ${command}`)
   const placeholders: Record<string, string> = { 'server.properties': node.file, CLUSTER_ID: cluster.id }
   const [program, ...args] = command.split(' ').map((word) => placeholders[word] ?? word)
-  expect(program === 'odradek', () => `${command} is not a command of Odradek`)
-  if (args[0] === 'start') {
-    cluster.launch([node], { ...ODRADEK, start: () => new Program({ args }) })
+  if (command === 'systemctl start odradek') {
+    cluster.launch([node], ODRADEK)
     return ''
   }
+  expect(program === 'odradek', () => `${command} is not a command of Odradek`)
   const { code, stdout, stderr } = await run(args)
   expect(code === 0, () => `${command} exited with ${code}: ${stdout}${stderr}`)
   return stdout

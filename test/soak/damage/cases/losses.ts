@@ -1,6 +1,7 @@
 // The cases that need an operator, who types the commands of docs/recovery.md.
 
 import { once } from 'node:events'
+import { appendFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { API_KEY } from '../../../../protocol/api/index.ts'
 import { QUORUM_REMEDY } from '../../../../src/node/cluster-events.ts'
@@ -29,6 +30,7 @@ async function rebuild(cluster: DamagedCluster, lost: readonly SoakNode[]): Prom
   await Promise.all(nodes.all.filter(({ isRunning }) => isRunning).map((node) => node.stop()))
   for (const node of lost) remove(dataDir(node))
   const joining = nodes.hasDynamicVoters ? lost : []
+  for (const { file } of joining) appendFileSync(file, 'controller.quorum.auto.join.enable=true\n')
   await followManual(cluster, 'Two of three disks are lost', {
     'On the surviving controller': [survivor],
     'With dynamic voters only: on each controller that has a new disk': joining,
