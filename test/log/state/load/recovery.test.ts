@@ -287,7 +287,8 @@ t.test('duplicate batches of a producer are still detected after a clean restart
   await w.reopenClean()
   const resend = (baseSequence: number) => w.append(batch({ producerId: 1, producerEpoch: 0, baseSequence }))
   t.match(resend(9), { duplicate: true, firstOffset: 9 })
-  t.throws(() => resend(7), { code: 45 })
+  t.match(resend(5), { duplicate: true, firstOffset: 5 })
+  t.throws(() => resend(4), { code: 45 })
 })
 
 t.test('a preallocated file is trimmed when the log is closed or recovered', async (t) => {
