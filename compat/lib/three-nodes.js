@@ -15,9 +15,9 @@ function programOf(commit) {
 }
 
 /** Runs `task` beside the nodes, which have these topics with their numbers of partitions. */
-export async function withThreeNodes(random, topics, task) {
+export async function withThreeNodes(random, topics, task, config = {}) {
   const program = programOf(process.env.BUILD)
-  const nodes = await Nodes.start({ random, roles: COMBINED, config: CONFIG, program: () => program })
+  const nodes = await Nodes.start({ random, roles: COMBINED, config: { ...CONFIG, ...config }, program: () => program })
   try {
     for (const [topic, partitions] of Object.entries(topics))
       await odradek(nodes, ['topics', 'create', topic, '--partitions', `${partitions}`])
