@@ -1,7 +1,7 @@
 import { MEMORY_KEY, NodeMemory } from '../base/budgets/node-memory.ts'
 import { BUDGETS, copiesOf, FEATURE_BYTES } from '../base/budgets/table.ts'
 import { chosenOldSpaceBytes, defaultOldSpaceBytes, heapLimitBytes } from '../base/system/heap.ts'
-import { HELD_IN_PROCESS, heldInProcess, memoryBytes } from '../base/system/memory.ts'
+import { HELD_IN_PROCESS, heldInProcess, isEnforcedLimit, memoryBytes } from '../base/system/memory.ts'
 import type { Clock } from '../base/time.ts'
 import { SHARE_FOR_NODES } from '../net/server.ts'
 import type { NodeSetup } from './config/options.ts'
@@ -20,9 +20,11 @@ const featureBytesOf = ({ config: { values } }: Setup): number =>
 export function memoryOfNode(setup: Setup, schemasBytes = (): number => 0, clock?: Clock): NodeMemory {
   const { values, given } = setup.config
   const requests = values[QUEUED_LIMIT] > 0 ? values[QUEUED_LIMIT] * (1 + SHARE_FOR_NODES) : Number.POSITIVE_INFINITY
+  const bytes = memoryBytes(values[MEMORY_KEY])
   const memory = new NodeMemory({
     clock,
-    bytes: memoryBytes(values[MEMORY_KEY]),
+    bytes,
+    isEnforced: isEnforcedLimit(bytes),
     v8Bytes: heapLimitBytes,
     expectedV8Bytes: chosenOldSpaceBytes() ?? defaultOldSpaceBytes(),
     nodes: setup.nodesInProcess ?? 1,

@@ -36,6 +36,8 @@ export interface NodeMemoryOptions
   readonly chosen?: Readonly<Partial<Record<Budget, number>>>
   /** Without a clock, the budgets are counted only when the number of replicas changes. */
   readonly clock?: Pick<Clock, 'monotonicMs'> | undefined
+  /** True if the kernel kills the process when it takes more than `bytes`. */
+  readonly isEnforced?: boolean
 }
 
 /** The budgets of one node. Their limits follow its replicas and what the budgets hold, so ask for a limit at each use. */
@@ -45,6 +47,7 @@ export class NodeMemory {
   readonly #meters = new Map<Budget, (() => number)[]>()
   #split: ReturnType<typeof splitOf>
   readonly #clock: NodeMemoryOptions['clock']
+  readonly #isEnforced: boolean
   #counted: Borrowing | undefined
   #countedMs = 0
   #lastingBytes = 0
@@ -53,7 +56,7 @@ export class NodeMemory {
   #warnedReplicas = 0
   #countReplicas = (): number => 0
 
-  constructor({ chosen = {}, clock, ...home }: NodeMemoryOptions) {
+  constructor({ chosen = {}, clock, isEnforced = false, ...home }: NodeMemoryOptions) {
     this.#home = {
       nodes: 1,
       brokers: 1,
@@ -65,6 +68,7 @@ export class NodeMemory {
     }
     this.#chosen = chosen
     this.#clock = clock
+    this.#isEnforced = isEnforced
     this.#split = splitOf(this.#home)
   }
 
@@ -110,12 +114,12 @@ export class NodeMemory {
   }
 
   /**
-   * Returns whether a feature that only looks must do without `bytes`: stored data has taken memory of the features,
-   * and the process really has no room for that much more.
+   * Returns whether a feature that only looks must do without `bytes`: the limit is enforced or stored data has taken
+   * memory of the features, and the process really has no room for that much more.
    * @param usedBytes returns the memory of the process, or undefined if that is unknown
    */
   displaces(bytes: number, usedBytes: () => number | undefined): boolean {
-    const used = this.hasBorrowedFromFeatures ? usedBytes() : undefined
+    const used = this.#isEnforced || this.hasBorrowedFromFeatures ? usedBytes() : undefined
     const { brokers, replicas, bytes: allBytes } = this.#home
     return used !== undefined && used + brokers * replicas * REPLICA_KERNEL_BYTES + bytes > allBytes
   }

@@ -24,6 +24,9 @@ export function memoryBytes(chosenBytes: number | null = null): number {
   return Math.min(givenBytes, chosenBytes ?? Infinity)
 }
 
+/** Returns whether `bytes` is the limit of a cgroup, at which the kernel kills the process. */
+export const isEnforcedLimit = (bytes: number): boolean => containerBytes(readCgroupFile) === bytes
+
 /** Node's figure is only the fallback, because it takes a reservation (memory.soft_limit_in_bytes) for a limit. */
 export function containerBytes(read: ReadText): number {
   // Without a container, Node returns 0, undefined or a huge number, depending on its version.

@@ -150,6 +150,19 @@ t.test('128 MiB with all features hold the producers, schemas and groups of a us
   t.ok(memory.maxReplicas > 1000)
 })
 
+t.test('under a limit that the kernel enforces, features give way whenever the memory is really short', async (t) => {
+  const memory = new NodeMemory({
+    bytes: 128 * MIB,
+    v8Bytes: () => 256 * MIB,
+    featureBytes: ALL_FEATURES,
+    isEnforced: true,
+  })
+  t.same(
+    [90 * MIB, 122 * MIB, undefined].map((used) => memory.displaces(8 * MIB, () => used)),
+    [false, true, false],
+  )
+})
+
 t.test('features give way only to what has borrowed from them, and only if the memory is really short', async (t) => {
   const { memory, fill } = nodeWith(128, 1, ALL_FEATURES)
   const answers = (one = memory) => [90 * MIB, 122 * MIB, undefined].map((used) => one.displaces(8 * MIB, () => used))

@@ -23,6 +23,7 @@ export class SmallNode {
   env: Record<string, string> = {}
   program!: Program
   peer!: Peer
+  bootstrap = ''
 
   constructor(container: Container) {
     this.container = container
@@ -32,6 +33,7 @@ export class SmallNode {
     const args = ['--data-dir', join(this.dir, 'data'), ...this.args]
     const { program, port } = await startBrokerProcess({ args, env: this.env, prefix: this.container.prefix })
     this.program = program
+    this.bootstrap = `127.0.0.1:${port}`
     const options = {
       system: createSystem(),
       address: { host: '127.0.0.1', port },

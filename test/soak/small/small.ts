@@ -4,6 +4,7 @@ import { ALL_FILLERS, fillInOrder, usual } from './budgets.ts'
 import { Container } from './container.ts'
 import { compaction, full, health, recovery, refusal, released } from './one-node.ts'
 import { threeNodes } from './three-nodes.ts'
+import { traffic } from './traffic.ts'
 
 const SHORT = ['refusal', 'jobs', 'health', 'recovery']
 /** These run only if they are named. */
@@ -28,6 +29,8 @@ export async function smallSoak(run: SoakRun, named: readonly string[], isShort:
     full: () => full(128),
     health,
     usual,
+    traffic: () => traffic(550, 'may be refused'),
+    'light-traffic': () => traffic(200, 'must work'),
     jobs: () => fillInOrder(['groups', 'producers'], 'from the start'),
     budgets: () => fillAll(),
     watched: () => fillAll('from the start'),

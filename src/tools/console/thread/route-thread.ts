@@ -12,7 +12,9 @@ import type { RouteRequest, SchemaQuestion, ThreadData, ToThread } from './messa
 
 /** The free memory that the thread must leave to the broker, and what it needs besides for its start. */
 const ROOM_BYTES = { running: 8 * MIB, start: 16 * MIB }
-const ROOM_CHECK_MS = { usual: 1000, lending: 25 }
+/** With less room than this, the memory may run out before a check at the usual interval. */
+const TIGHT_BYTES = 48 * MIB
+const ROOM_CHECK_MS = { usual: 1000, tight: 25 }
 
 export interface RouteThreadOptions {
   readonly listener: OwnListener
@@ -80,9 +82,11 @@ export class RouteThread {
 
   #watchRoom(): void {
     this.#check?.cancel()
-    const isLending = !this.#hasGivenWay && processMemory().hasBorrowedFromFeatures
-    if (isLending) this.#maybeGiveWay()
-    this.#check = systemTimers.after(ROOM_CHECK_MS[isLending ? 'lending' : 'usual'], () => this.#watchRoom())
+    const memory = processMemory()
+    const isTight =
+      !this.#hasGivenWay && (memory.hasBorrowedFromFeatures || memory.displaces(TIGHT_BYTES, anonymousBytes))
+    if (isTight) this.#maybeGiveWay()
+    this.#check = systemTimers.after(ROOM_CHECK_MS[isTight ? 'tight' : 'usual'], () => this.#watchRoom())
   }
 
   #maybeGiveWay(): void {
