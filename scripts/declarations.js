@@ -14,7 +14,7 @@ const RELATIVE_IMPORT = /from '(\.[^']*)\.ts'/g
 /** `src` is the root of the package's types, and `protocol` a folder in it. */
 const targetOf = (file) => posix.join('dist/types', file.replace(/^src\//, ''))
 
-/** Copies the type declarations of a module and its imports, for ES modules and for CommonJS. */
+/** Copies the type declarations of a module and its imports, as CommonJS. */
 function copyTypes(file, done = new Set()) {
   if (done.has(file)) return
   done.add(file)
@@ -23,13 +23,8 @@ function copyTypes(file, done = new Set()) {
   const imported = (specifier) => posix.join(posix.dirname(file), specifier)
   const pathTo = (specifier) => posix.relative(posix.dirname(target), targetOf(imported(specifier)))
   mkdirSync(dirname(target), { recursive: true })
-  for (const [declaration, module] of [
-    ['d.ts', 'js'],
-    ['d.cts', 'cjs'],
-  ]) {
-    const moved = (_, specifier) => `from '${pathTo(specifier).replace(/^(?!\.)/, './')}.${module}'`
-    writeFileSync(`${target}.${declaration}`, text.replace(RELATIVE_IMPORT, moved))
-  }
+  const moved = (_, specifier) => `from '${pathTo(specifier).replace(/^(?!\.)/, './')}.cjs'`
+  writeFileSync(`${target}.d.cts`, text.replace(RELATIVE_IMPORT, moved))
   for (const [, specifier] of text.matchAll(RELATIVE_IMPORT)) copyTypes(imported(specifier), done)
 }
 
@@ -59,7 +54,9 @@ export function declarations() {
   listNames()
   copyTypes('src/index')
   // Running brokers and clusters are AsyncDisposable, a type that the `lib` setting of most projects does not include.
-  for (const index of ['dist/types/index.d.ts', 'dist/types/index.d.cts'])
-    writeFileSync(index, `/// <reference lib="esnext.disposable" />\n${readFileSync(index, 'utf8')}`)
+  const index = 'dist/types/index.d.cts'
+  writeFileSync(index, `/// <reference lib="esnext.disposable" />\n${readFileSync(index, 'utf8')}`)
+  // As with the code, the ES module only passes on what the CommonJS module exports.
+  writeFileSync('dist/types/index.d.ts', "export * from './index.cjs'\n")
   rmSync(EMITTED, { recursive: true })
 }

@@ -33,8 +33,8 @@ const RUNNERS = {
 }
 
 /**
- * The first signature knows the URLs of the options that are given. The second is repeated, since TypeScript 5 prints the
- * error of each signature unless there are four.
+ * The first signature knows the URLs of the options that are given. The next two match no call: with four signatures,
+ * TypeScript 5 prints only the error of the last one.
  */
 function signaturesOf(kind, testOf) {
   const name = kind.toLowerCase()
@@ -49,14 +49,15 @@ export declare function with${kind}<${parameters}GroupId extends string = never,
   const names = `Name extends keyof ${options} | keyof Fixtures.FixtureOptions<never> = never, `
   return (
     signature(names, `options: ${options} & Giving<Name>`, `${running} & Given<Name>`) +
-    signature('', `options?: ${options}`, running).repeat(3)
+    `export declare function with${kind}(options: never): never;\n`.repeat(2) +
+    signature('', `options?: ${options}`, running)
   )
 }
 
-const typesOf = ({ module, hasOwnTypes, testOf }, extension) =>
-  `${hasOwnTypes ? '' : `import type * as Runner from '${module}';\n`}import type * as Odradek from '../types/index.${extension}';
-import type { Given, Giving } from '../types/entry/library/common.${extension}';
-import type * as Fixtures from '../types/entry/runners/fixture-types.${extension}';
+const typesOf = ({ module, hasOwnTypes, testOf }) =>
+  `${hasOwnTypes ? '' : `import type * as Runner from '${module}';\n`}import type * as Odradek from '../types/index.cjs';
+import type { Given, Giving } from '../types/entry/library/common.cjs';
+import type * as Fixtures from '../types/entry/runners/fixture-types.cjs';
 ${signaturesOf('Broker', testOf)}${signaturesOf('Cluster', testOf)}`
 
 export function writeRunnerEntries() {
@@ -65,7 +66,7 @@ export function writeRunnerEntries() {
   for (const [name, runner] of Object.entries(RUNNERS)) {
     const write = (extension, text) => writeFileSync(`dist/runners/${name}.${extension}`, text)
     const fixtures = `const { withBroker, withCluster } = library[Symbol.for('odradek.fixtures')]('${name}', runner)\n`
-    write('d.ts', typesOf(runner, 'js'))
+    write('d.ts', typesOf(runner))
     // An import of a CommonJS file does not give its `module.exports` in every runner.
     const load = "const library = createRequire(import.meta.url)('../index.cjs')"
     const imports = `import { createRequire } from 'node:module'\nimport * as runner from '${runner.module}'\n`
@@ -74,7 +75,7 @@ export function writeRunnerEntries() {
       runner.isEsmOnly || runner.isDual ? `${imports}${load}\nexport ${fixtures}` : `export * from './${name}.cjs'\n`,
     )
     if (runner.isEsmOnly) continue
-    write('d.cts', typesOf(runner, 'cjs'))
+    write('d.cts', typesOf(runner))
     const requires = `const library = require('../index.cjs')\nconst runner = require('${runner.module}')\n`
     write('cjs', `${requires}${fixtures}module.exports = { withBroker, withCluster }\n`)
   }
