@@ -19,6 +19,8 @@ export interface Entry {
   readonly permissionType: number
 }
 
+export type Acl = Entry & { readonly resourceType: number; readonly resourceName: string; readonly patternType: number }
+
 export interface ResourceArguments {
   topic: string[]
   group: string[]
@@ -54,6 +56,17 @@ export const resourceText = ({ type, name, patternType }: Resource): string =>
 export const entryText = ({ principal, host, operation, permissionType }: Entry): string =>
   `(principal=${principal}, host=${host}, operation=${nameIn(OPERATION, operation)}, ` +
   `permissionType=${nameIn(PERMISSION, permissionType)})`
+
+/** Returns an ACL with names in place of the protocol's codes. */
+export const aclData = (acl: Acl) => ({
+  resourceType: nameIn(RESOURCE_TYPE, acl.resourceType),
+  name: acl.resourceName,
+  patternType: nameIn(PATTERN_TYPE, acl.patternType),
+  principal: acl.principal,
+  host: acl.host,
+  operation: nameIn(OPERATION, acl.operation),
+  permissionType: nameIn(PERMISSION, acl.permissionType),
+})
 
 /**
  * Returns the resource patterns that the arguments name. Each has the pattern type given by --resource-pattern-type.

@@ -4,6 +4,8 @@ import { printable } from '../../base/words.ts'
 import { createAcls, deleteAcls, describeAcls } from '../../tools/client/acls.ts'
 import { checkAll } from '../../tools/client/outcomes.ts'
 import {
+  type Acl,
+  aclData,
   bindingsOf,
   type Entry,
   entryText,
@@ -16,6 +18,7 @@ import {
 import { keptRights } from './acls-kept.ts'
 import { type ArgumentsOf, type ClusterArgv, command, commandGroup } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
+import { jsonLine, jsonOption } from './common/json.ts'
 import { bootstrapServer } from './common/options.ts'
 import { withClient } from './common/with-client.ts'
 
@@ -40,10 +43,12 @@ const resourceOptions = (yargs: ClusterArgv, patterns: readonly string[]) =>
     })
 
 const listOptions = (yargs: ClusterArgv) =>
-  resourceOptions(yargs, PATTERNS).option('principal', {
-    ...several,
-    describe: 'only ACLs of this principal, such as User:alice',
-  })
+  resourceOptions(yargs, PATTERNS)
+    .option('principal', {
+      ...several,
+      describe: 'only ACLs of this principal, such as User:alice',
+    })
+    .options(jsonOption)
 
 const changeOptions = (patterns: readonly string[]) => (yargs: ClusterArgv) =>
   resourceOptions(yargs, patterns)
@@ -60,11 +65,11 @@ const changeOptions = (patterns: readonly string[]) => (yargs: ClusterArgv) =>
     .option('consumer', { ...flag, describe: 'the operations that a consumer of --topic in --group needs' })
     .option('idempotent', { ...flag, describe: 'with --producer: also what an idempotent producer needs' })
 
-async function list({ bootstrapServer, principal, ...args }: ArgumentsOf<typeof listOptions>): Promise<void> {
+async function list({ bootstrapServer, principal, json, ...args }: ArgumentsOf<typeof listOptions>): Promise<void> {
   const resources = resourcesOf(args)
   const filters = resources.length > 0 ? resources.map(patternOf) : [{}]
   const wanted = new Set(principal.map(principalOf))
-  const found = new Map<string, Entry[]>()
+  const found = new Map<string, Acl[]>()
   await withClient(bootstrapServer, async (client) => {
     for (const filter of filters) {
       const acls = (await describeAcls(client, filter)).filter((acl) => wanted.size === 0 || wanted.has(acl.principal))
@@ -72,7 +77,9 @@ async function list({ bootstrapServer, principal, ...args }: ArgumentsOf<typeof 
       for (const [resource, entries] of byResource) found.set(resource, entries)
     }
   })
-  for (const [resource, entries] of [...found].sort()) show('Current', resource, entries.toSorted(byText))
+  const sorted = [...found].sort().map(([resource, acls]) => [resource, acls.toSorted(byText)] as const)
+  if (json) process.stdout.write(jsonLine(sorted.flatMap(([, acls]) => acls.map(aclData))))
+  else for (const [resource, acls] of sorted) show('Current', resource, acls)
 }
 
 async function add({ bootstrapServer, ...args }: ChangeArguments): Promise<void> {

@@ -10,12 +10,13 @@ const OPTION_WITHOUT_VALUE = /^--?[a-z][\w-]*$/i
 const FRACTIONS: ReadonlySet<string> = new Set(['probability'])
 
 /**
- * Rewrites the command line for yargs. `help COMMAND` becomes `COMMAND --help`, and a negative duration such as `-2h`
- * is protected from being parsed as flags. Arguments after `--` are left unchanged.
+ * Rewrites the command line for yargs. `help COMMAND` becomes `COMMAND --help`, `version` becomes `--version`, and a
+ * negative duration such as `-2h` is protected from being parsed as flags. Arguments after `--` are left unchanged.
  */
 export function prepareWords(words: readonly string[]): string[] {
   const prepared: string[] = []
-  for (const word of words[0] === 'help' ? [...words.slice(1), '--help'] : words) {
+  const isFlagAsCommand = words[0] === 'help' || words[0] === 'version'
+  for (const word of isFlagAsCommand ? [...words.slice(1), `--${words[0]}`] : words) {
     if (JOINED_SEPARATOR.test(word) && !prepared.includes('--')) prepared.push(`-K=${word.slice(2)}`)
     else if (!NEGATIVE_DURATION.test(word) || prepared.includes('--')) prepared.push(word)
     else if (OPTION_WITHOUT_VALUE.test(prepared.at(-1) ?? '')) prepared.push(`${prepared.pop()}=${word}`)

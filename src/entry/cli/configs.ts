@@ -7,6 +7,7 @@ import { alterConfigs, CONFIG_SOURCE, type Config, describeConfigs } from '../..
 import { checkAll } from '../../tools/client/outcomes.ts'
 import { type ArgumentsOf, type ClusterArgv, command, commandGroup } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
+import { jsonLine, jsonOption } from './common/json.ts'
 import { allowInternalOption, bootstrapServer, keyValue } from './common/options.ts'
 import { withClient } from './common/with-client.ts'
 
@@ -43,11 +44,13 @@ const entityOptions = (yargs: ClusterArgv) =>
     .option('entity-default', { type: 'boolean', default: false, describe: 'the default of all brokers' })
 
 const describeOptions = (yargs: ClusterArgv) =>
-  entityOptions(yargs).option('all', {
-    type: 'boolean',
-    default: false,
-    describe: 'also show static and default configs',
-  })
+  entityOptions(yargs)
+    .option('all', {
+      type: 'boolean',
+      default: false,
+      describe: 'also show static and default configs',
+    })
+    .options(jsonOption)
 
 const alterOptions = (yargs: ClusterArgv) =>
   entityOptions(yargs)
@@ -57,34 +60,49 @@ const alterOptions = (yargs: ClusterArgv) =>
 
 const several = { type: 'string', array: true, nargs: 1, default: [] as string[] } as const
 
-async function describe({ bootstrapServer, all, ...args }: ArgumentsOf<typeof describeOptions>): Promise<void> {
+async function describe({ bootstrapServer, all, json, ...args }: ArgumentsOf<typeof describeOptions>): Promise<void> {
   const { entity, name } = entityOf(args)
   await withClient(bootstrapServer, async (client) => {
     const names = name === undefined && entity === 'topic' ? await topicNames(client) : [nameOf(entity, name)]
-    for (const each of names) process.stdout.write(await describeEntity(client, entity, each, all))
+    const described = []
+    for (const each of names) {
+      const configs = await configsOf(client, entity, each, all)
+      if (json) described.push({ entity, name: each === '' ? null : each, configs: configs.map(configData) })
+      else process.stdout.write(`${printable(headOf(entity, each, all))} are:\n${configs.map(row).join('')}`)
+    }
+    if (json) process.stdout.write(jsonLine(described))
   })
 }
 
 const topicNames = async (client: Client): Promise<string[]> =>
   (await client.topics(null)).map(({ name }) => name).sort()
 
-async function describeEntity(client: Client, entity: Entity, name: string, all: boolean): Promise<string> {
+async function configsOf(client: Client, entity: Entity, name: string, all: boolean): Promise<Config[]> {
   const resource = { resourceType: ENTITIES[entity], resourceName: name }
   const configs = await describeConfigs(client, resource, { includeSynonyms: true })
   const dynamic = DYNAMIC_SOURCE[entity === 'broker' && name === '' ? 'defaults' : entity]
-  const rows = configs
+  return configs
     .filter(({ configSource }) => all || configSource === dynamic)
     .sort((one, other) => (one.name < other.name ? -1 : 1))
-    .map(row)
-  const head =
-    name === ''
-      ? 'Default configs for brokers in the cluster'
-      : `${all ? 'All' : 'Dynamic'} configs for ${entity} ${name}`
-  return `${printable(head)} are:\n${rows.join('')}`
 }
 
+const headOf = (entity: Entity, name: string, all: boolean): string =>
+  name === ''
+    ? 'Default configs for brokers in the cluster'
+    : `${all ? 'All' : 'Dynamic'} configs for ${entity} ${name}`
+
+const sourceName = (source: number): string => SOURCE_NAMES.get(source) ?? String(source)
+
+const configData = ({ name, value, configSource, isSensitive, synonyms }: Config) => ({
+  name,
+  value,
+  source: sourceName(configSource),
+  sensitive: isSensitive,
+  synonyms: synonyms.map(({ name, value, source }) => ({ name, value, source: sourceName(source) })),
+})
+
 function row({ name, value, isSensitive, synonyms }: Config): string {
-  const places = synonyms.map(({ source, name, value }) => `${SOURCE_NAMES.get(source) ?? source}:${name}=${value}`)
+  const places = synonyms.map(({ source, name, value }) => `${sourceName(source)}:${name}=${value}`)
   return `  ${printable(`${name}=${value} sensitive=${isSensitive} synonyms={${places.join(', ')}}`)}\n`
 }
 

@@ -5,6 +5,7 @@ import { reportText } from '../../tools/findings/report-text.ts'
 import { type ArgumentsOf, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { EXIT_NOT_CHECKED, EXIT_WITH_FINDINGS } from './common/exit-codes.ts'
+import { jsonOption } from './common/json.ts'
 import { bootstrapServer } from './common/options.ts'
 import { parseDuration } from './common/times.ts'
 import { withClient } from './common/with-client.ts'
@@ -21,7 +22,7 @@ const doctorOptions = (yargs: Argv) =>
     .option('timeout', {
       describe: 'time limit for an answer: milliseconds, or a duration [default: 5s for the state of a node, else 30s]',
     })
-    .option('json', { type: 'boolean', default: false, describe: 'print JSON' })
+    .options(jsonOption)
     .option('cluster-only', {
       type: 'boolean',
       default: false,

@@ -16,6 +16,7 @@ import { section, textOf } from '../../tools/findings/report-text.ts'
 import { type ArgumentsOf, type ClusterArgv, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { EXIT_NOT_CHECKED, EXIT_WITH_FINDINGS } from './common/exit-codes.ts'
+import { jsonOption } from './common/json.ts'
 import { parseNodeId } from './common/node-id.ts'
 import type { Bootstrap } from './common/options.ts'
 import { progress } from './common/progress.ts'
@@ -36,7 +37,7 @@ const stopOptions = (yargs: ClusterArgv) =>
       default: false,
       describe: 'accept that partitions stop which have too few replicas on other nodes',
     })
-    .option('json', { type: 'boolean', default: false, describe: 'print JSON' })
+    .options(jsonOption)
 
 export const okToStopCommand = command(
   'ok-to-stop <ids..>',

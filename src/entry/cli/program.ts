@@ -49,7 +49,10 @@ export interface ParsedProgram {
     getUsageInstance(): { cacheHelpMessage(): void; help(): string }
     getContext(): { commands: string[] }
   }
-  getOptions(): { key: Readonly<Record<string, unknown>>; default: Record<string, unknown> }
+  getOptions(): Record<'array' | 'boolean' | 'number' | 'string', string[]> & {
+    key: Readonly<Record<string, unknown>>
+    default: Record<string, unknown>
+  }
   parsed: false | { argv: { _: (string | number)[] } }
 }
 

@@ -2,30 +2,37 @@ import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { Client } from '../../tools/client/client.ts'
 import { clusterInfo } from '../../tools/client/cluster-info.ts'
 import { type QuorumInfo, type QuorumReplica, quorumInfo } from '../../tools/client/quorum-info.ts'
-import { type ClusterArguments, command, commandGroup, noOptions } from './common/command.ts'
+import { command, commandGroup, type JsonArguments, onlyJson } from './common/command.ts'
 import type { Outage } from './common/controller-watch.ts'
+import { jsonLine } from './common/json.ts'
 import { bootstrapServer, tabbedTable } from './common/options.ts'
 import { fromController, withClient } from './common/with-client.ts'
 import { voterCommands } from './voters.ts'
 
-async function show({ bootstrapServer }: ClusterArguments, textOf: (client: Client) => Promise<string>): Promise<void> {
-  process.stdout.write(await withClient(bootstrapServer, textOf))
+async function show({ bootstrapServer, json }: JsonArguments, textOf: typeof quorumStatus): Promise<void> {
+  process.stdout.write(await withClient(bootstrapServer, (client) => textOf(client, json)))
 }
 
-export async function quorumStatus(client: Client): Promise<string> {
+export async function quorumStatus(client: Client, json = false): Promise<string> {
   const { clusterId } = await clusterInfo(client)
-  const quorum = await fromController(
-    client,
-    quorumInfo(client),
-    (outage) =>
-      statusText([
-        ['ClusterId', clusterId],
-        ['LeaderId', 'none'],
-      ]) + votersText(outage),
+  const quorum = await fromController(client, quorumInfo(client), (outage) =>
+    json
+      ? outageJson(outage, { clusterId })
+      : statusText([
+          ['ClusterId', clusterId],
+          ['LeaderId', 'none'],
+        ]) + votersText(outage),
   )
   const { leaderId, leaderEpoch, highWatermark, currentVoters, observers } = quorum
   const { lag, lagMs } = furthestBehind(quorum)
-  const list = (replicas: readonly QuorumReplica[]) => `[${replicas.map((one) => nodeJson(quorum, one)).join(', ')}]`
+  if (json) {
+    const nodes = (replicas: readonly QuorumReplica[]) => replicas.map((one) => nodeOf(quorum, one))
+    const lags = { maxFollowerLag: lag, maxFollowerLagTimeMs: lagMs < 0 ? null : lagMs }
+    const members = { voters: nodes(currentVoters), observers: nodes(observers) }
+    return jsonLine({ clusterId, leaderId, leaderEpoch, highWatermark, ...lags, ...members })
+  }
+  const list = (replicas: readonly QuorumReplica[]) =>
+    `[${replicas.map((one) => nodeJson(nodeOf(quorum, one))).join(', ')}]`
   const lines: [string, string | number][] = [
     ['ClusterId', clusterId],
     ['LeaderId', leaderId],
@@ -51,6 +58,9 @@ function votersText({ voters, down, silent }: Outage): string {
   )
 }
 
+const outageJson = ({ voters, down, silent }: Outage, known: object = {}): string =>
+  jsonLine({ ...known, leaderId: null, voters: voters.map((id) => ({ id })), down, notAnswering: silent })
+
 /**
  * Returns how far the slowest voter is behind the leader, in offsets and in milliseconds. `lagMs` is -1 if it cannot be
  * determined.
@@ -75,8 +85,12 @@ const COLUMNS = [
   'Status',
 ]
 
-export async function quorumReplication(client: Client): Promise<string> {
-  const { leaderId, currentVoters, observers } = await fromController(client, quorumInfo(client), votersText)
+export async function quorumReplication(client: Client, json = false): Promise<string> {
+  const { leaderId, currentVoters, observers } = await fromController(
+    client,
+    quorumInfo(client),
+    json ? outageJson : votersText,
+  )
   const leader = currentVoters.filter(({ replicaId }) => replicaId === leaderId)
   const followers = currentVoters.filter(({ replicaId }) => replicaId !== leaderId)
   const end = leader[0]?.logEndOffset ?? 0
@@ -85,29 +99,35 @@ export async function quorumReplication(client: Client): Promise<string> {
     ...followers.map((one) => rowOf(one, end, 'Follower')),
     ...observers.map((one) => rowOf(one, end, 'Observer')),
   ]
-  return tabbedTable(COLUMNS, rows)
+  return json ? jsonLine({ leaderId, replicas: rows }) : tabbedTable(COLUMNS, rows.map(Object.values))
 }
 
-const rowOf = (replica: QuorumReplica, end: number, role: string): (string | number)[] => [
-  replica.replicaId,
-  replica.replicaDirectoryId,
-  replica.logEndOffset,
-  end - replica.logEndOffset,
-  replica.lastFetchTimestamp,
-  replica.lastCaughtUpTimestamp,
-  role,
-]
+/** Returns the fields in the order of COLUMNS. */
+const rowOf = (replica: QuorumReplica, end: number, status: string) => ({
+  id: replica.replicaId,
+  directoryId: replica.replicaDirectoryId,
+  logEndOffset: replica.logEndOffset,
+  lag: end - replica.logEndOffset,
+  lastFetchTimestamp: replica.lastFetchTimestamp,
+  lastCaughtUpTimestamp: replica.lastCaughtUpTimestamp,
+  status,
+})
+
+function nodeOf({ nodes }: QuorumInfo, { replicaId, replicaDirectoryId }: QuorumReplica) {
+  const listeners = nodes.find(({ nodeId }) => nodeId === replicaId)?.listeners ?? []
+  return {
+    id: replicaId,
+    directoryId: replicaDirectoryId === ZERO_UUID ? null : replicaDirectoryId,
+    endpoints: listeners.map(({ name, host, port }) => `${name}://${host.includes(':') ? `[${host}]` : host}:${port}`),
+  }
+}
 
 /** Formats a node as kafka-metadata-quorum does: JSON with a space after colons and commas. */
-function nodeJson({ nodes }: QuorumInfo, { replicaId, replicaDirectoryId }: QuorumReplica): string {
-  const listeners = nodes.find(({ nodeId }) => nodeId === replicaId)?.listeners ?? []
-  const endpoints = listeners.map(
-    ({ name, host, port }) => `"${name}://${host.includes(':') ? `[${host}]` : host}:${port}"`,
-  )
+function nodeJson({ id, directoryId, endpoints }: ReturnType<typeof nodeOf>): string {
   const fields = [
-    `"id": ${replicaId}`,
-    ...(replicaDirectoryId === ZERO_UUID ? [] : [`"directoryId": "${replicaDirectoryId}"`]),
-    ...(endpoints.length === 0 ? [] : [`"endpoints": [${endpoints.join(', ')}]`]),
+    `"id": ${id}`,
+    ...(directoryId === null ? [] : [`"directoryId": "${directoryId}"`]),
+    ...(endpoints.length === 0 ? [] : [`"endpoints": [${endpoints.map((one) => `"${one}"`).join(', ')}]`]),
   ]
   return `{${fields.join(', ')}}`
 }
@@ -121,8 +141,8 @@ export const quorumCommand = commandGroup(
   'show the metadata quorum, and change its voters',
   bootstrapServer,
   [
-    command('status', 'show leader, epoch, lag, voters and observers', noOptions, (args) => show(args, quorumStatus)),
-    command('replication', 'show log end and lag of each voter and observer', noOptions, (args) =>
+    command('status', 'show leader, epoch, lag, voters and observers', onlyJson, (args) => show(args, quorumStatus)),
+    command('replication', 'show log end and lag of each voter and observer', onlyJson, (args) =>
       show(args, quorumReplication),
     ),
     ...voterCommands,

@@ -1,6 +1,7 @@
 import { alterQuotas, DEFAULT_ENTITY, describeQuotas, entityText, type QuotaEntity } from '../../tools/client/quotas.ts'
 import { type ArgumentsOf, type ClusterArgv, command, commandGroup } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
+import { jsonOption } from './common/json.ts'
 import { bootstrapServer, keyValue, table } from './common/options.ts'
 import { withClient } from './common/with-client.ts'
 
@@ -26,8 +27,7 @@ const entityOptions = (yargs: ClusterArgv) =>
     })
     .option('ip-defaults', { type: 'boolean', conflicts: 'ip', describe: 'each address without own quota' })
 
-const listOptions = (yargs: ClusterArgv) =>
-  entityOptions(yargs).option('json', { type: 'boolean', describe: 'print JSON' })
+const listOptions = (yargs: ClusterArgv) => entityOptions(yargs).options(jsonOption)
 
 const quotasPositional = (form: string) =>
   ({ type: 'string', array: true, describe: `${form}; keys: ${QUOTAS.join(', ')}` }) as const

@@ -5,6 +5,7 @@ import { type RegistryClient, subjectPath } from '../../registry/records/registr
 import { typeOfSchemaFile } from '../../registry/schema-files.ts'
 import { type ArgumentsOf, command, commandGroup } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
+import { jsonOption } from './common/json.ts'
 import { keyValue, table } from './common/options.ts'
 import { writeOut } from './common/standard-output.ts'
 import { readTextFile } from './common/text-input.ts'
@@ -23,8 +24,7 @@ const run =
 const SUBJECT = { type: 'string', describe: 'such as orders-value' } as const
 const NUMBER = { type: 'string', describe: 'number of the version' } as const
 
-const readOptions = (yargs: RegistryArgv) =>
-  yargs.positional('subject', SUBJECT).option('json', { type: 'boolean', default: false, describe: 'print JSON' })
+const readOptions = (yargs: RegistryArgv) => yargs.positional('subject', SUBJECT).options(jsonOption)
 
 const showOptions = (yargs: RegistryArgv) =>
   readOptions(yargs)

@@ -3,7 +3,14 @@ import { decodeTextFile } from '../../base/text-file.ts'
 import { SCRAM_ITERATIONS, type ScramMechanism } from '../../metadata/scram.ts'
 import { ClientError } from '../../tools/client/client-error.ts'
 import { credentialsOf, MECHANISMS, removePasswords, setPassword } from '../../tools/client/scram-users.ts'
-import { type ArgumentsOf, type ClusterArgv, command, commandGroup } from './common/command.ts'
+import {
+  type ArgumentsOf,
+  type ClusterArgv,
+  command,
+  commandGroup,
+  type JsonArguments,
+  onlyJson,
+} from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
 import { bootstrapServer, table } from './common/options.ts'
 import { warn } from './common/progress.ts'
@@ -11,8 +18,6 @@ import { withClient } from './common/with-client.ts'
 
 const OPEN_CONNECTIONS =
   'Open connections stay logged in, for ever unless connections.max.reauth.ms is set. To shut them out now, add an ACL that denies the user; that needs an authorizer, and spares super users.\n'
-
-const listOptions = (yargs: ClusterArgv) => yargs.option('json', { type: 'boolean', describe: 'print JSON' })
 
 const userOptions = (yargs: ClusterArgv) =>
   yargs.positional('name', { type: 'string', demandOption: true, describe: 'name of the user' }).option('mechanism', {
@@ -30,7 +35,7 @@ const setOptions = (yargs: ClusterArgv) =>
     })
     .option('iterations', { type: 'number', default: SCRAM_ITERATIONS.min, describe: 'rounds of the password hash' })
 
-async function list({ bootstrapServer, json }: ArgumentsOf<typeof listOptions>): Promise<void> {
+async function list({ bootstrapServer, json }: JsonArguments): Promise<void> {
   const found = await withClient(bootstrapServer, credentialsOf)
   const rows = found.map(({ user, mechanism, iterations }) => [user, mechanism, iterations])
   process.stdout.write(json ? `${JSON.stringify(found, null, 2)}\n` : table(['USER', 'MECHANISM', 'ITERATIONS'], rows))
@@ -81,7 +86,7 @@ async function remove({ bootstrapServer, name, mechanism: only }: ArgumentsOf<ty
  * (KIP-554).
  */
 export const usersCommand = commandGroup('users', 'list, set and remove users with SCRAM passwords', bootstrapServer, [
-  command('list', 'list the users and their mechanisms', listOptions, list),
+  command('list', 'list the users and their mechanisms', onlyJson, list),
   command('set <name>', 'create a user, or change its password', setOptions, set),
   command('remove <name>', 'remove a user', userOptions, remove),
 ])

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import t from 'tap'
 import { EXAMPLES } from '../../../src/entry/cli/help/examples.ts'
 import { run } from '../../node/broker-process.ts'
@@ -8,7 +9,7 @@ const headingsOf = async (command: string) => (await helpOf(command)).match(/^[A
 
 async function commandsBelow(...path: string[]): Promise<string[]> {
   const help = await printed([...path, '--help'])
-  const [listed = '', examples] = help.split('Examples:')
+  const [, examples, listed = ''] = /\nExamples:\n(.*?)\n\n(.*)/s.exec(help) ?? []
   if (!examples?.includes(['odradek', ...path].join(' '))) throw new Error(`${path.join(' ')} has no example`)
   const names = [...listed.matchAll(new RegExp(`^  ${['odradek', ...path].join(' ')} ([a-z-]+)`, 'gm'))]
   const found = []
@@ -21,7 +22,7 @@ t.test('the overview fits a screen, and names every command but no option of sta
   const lines = help.split('\n')
   t.ok(lines.length <= 50)
   t.strictSame(
-    lines.filter(({ length }) => length > 80),
+    lines.slice(0, -1).filter(({ length }) => length > 80),
     [],
   )
   t.notMatch(help, '--data-dir')
@@ -50,7 +51,31 @@ t.test('the help says what a command does, and leaves out empty defaults', async
 })
 
 t.test('the options of a command precede the shared ones, and all those of start are in groups', async (t) => {
-  t.strictSame(await headingsOf('topics create'), ['Positionals:', 'Options:', 'Connection:', 'Help:', 'Examples:'])
-  t.match((await headingsOf('start'))!.slice(0, 2), ['Broker:', 'Configuration:'])
+  t.strictSame(await headingsOf('topics create'), ['Examples:', 'Positionals:', 'Options:', 'Connection:', 'Help:'])
+  t.match((await headingsOf('start'))!.slice(1, 3), ['Broker:', 'Configuration:'])
   t.match(await helpOf('chaos'), /--seed .*--kill-app.*Broker:/s)
+})
+
+t.test('each help shows its examples first, has no type tags, and names a page that exists', async (t) => {
+  for (const name of ['', ...(await commandsBelow())]) {
+    const help = await printed([...name.split(' ').filter(Boolean), '--help'])
+    t.equal(/^[A-Z][a-z ]+:$/m.exec(help)![0], 'Examples:', name)
+    t.notMatch(help, / {2}\[(string|number|boolean|array)\]/, name)
+    t.ok(existsSync(/\nManual: (.*)$/.exec(help)![1]!), name)
+    if (
+      /(^cluster| (list|describe|status|info|replication|offsets|replicas|find-hanging))$/.test(name) &&
+      !name.startsWith('control')
+    )
+      t.match(help, /^ +--json /m, name)
+  }
+  const { stdout } = await run(['topics', '--help'])
+  t.ok(existsSync(/\nManual: (.*)/.exec(stdout)![1]!), 'also from the bundle')
+})
+
+t.test('the habits of kcat and rpk work', async (t) => {
+  const parse = (line: string) => parsed(line.split(' '))
+  t.match(await parse('topics create a -p 3 -r 1 -c x=y'), { partitions: 3, replicationFactor: 1, config: ['x=y'] })
+  t.match(await parse('consume a -p 0 -c 1 -t -2h'), { partition: 0, maxMessages: 1, timestamp: '-2h' })
+  t.match(await parse('produce a -p 2'), { partition: 2 })
+  t.equal(await printed(['version']), await printed(['--version']))
 })

@@ -39,6 +39,21 @@ t.test(
     t.match(status, { code: 1, stderr, stdout: /LeaderId: +none\n.*\nDown: +\[{"id": 1}, {"id": 2}]/ })
     t.match(topics, { code: 1, stderr, stdout: /Topic: orders\tPartition: 0.*NotAnswering: [12],[12]/ })
     t.match(brokers, { code: 1, stderr, stdout: /Controller: none.* down\n.* down\n.* active\n/s })
+    const asJson = async (...args: string[]) => JSON.parse((await run(...args, '--json')).stdout)
+    t.match(
+      await Promise.all([
+        asJson('quorum', 'status'),
+        asJson('quorum', 'replication'),
+        asJson('topics', 'describe'),
+        asJson('cluster'),
+      ]),
+      [
+        { leaderId: null, down: [1, 2] },
+        { leaderId: null },
+        [{ partitions: [{ notAnswering: { length: 2 } }] }],
+        { controller: null },
+      ],
+    )
     t.match(await run('groups', 'list'), { code: 1, stderr })
     const frozen = await Promise.all([1, 2].map((id) => hangAt(cluster.node(id).port)))
     t.match(await run('quorum', 'status'), { code: 1, stdout: /NotAnswering: +\[{"id": 1}, {"id": 2}]/ })

@@ -1,3 +1,4 @@
+import { prepareWords } from '../../../src/entry/cli/arguments.ts'
 import { createProgram } from '../../../src/entry/cli/program.ts'
 import { addTools } from '../../../src/entry/cli/tools.ts'
 
@@ -28,12 +29,12 @@ export async function parsed(line: readonly string[]): Promise<Readonly<Record<s
 }
 
 /** Returns the output of `--help`, with each option on a single line. */
-export const printed = (line: readonly string[]): Promise<string> =>
+export const printed = (line: readonly string[], addCommands = addTools): Promise<string> =>
   new Promise((resolve, reject) => {
-    void createProgram(line, addTools)
+    void createProgram(line, addCommands)
       .exitProcess(false)
       .wrap(null)
-      .parse([...line], (error: Error | undefined, _: unknown, output: string) =>
+      .parse(prepareWords(line), (error: Error | undefined, _: unknown, output: string) =>
         error ? reject(error) : resolve(output),
       )
   })

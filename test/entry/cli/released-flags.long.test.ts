@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
+import { toolCommands } from '../../../src/entry/cli/tools.ts'
 import { releasedLines } from '../../released/releases.ts'
 import { parsed, printed } from './parsed.ts'
 
@@ -47,7 +48,10 @@ async function helpOf(command: string): Promise<Help> {
 }
 
 async function readHelp(command: string): Promise<Help> {
-  const text = await printed([...command.split(' '), '--help'])
+  // Only the help of yargs itself has the types of the options.
+  const text = await printed([...command.split(' '), '--help'], (program, words) => {
+    for (const tool of toolCommands(words)) program.command(tool)
+  })
   const subcommand = new RegExp(`^Commands:\\n +odradek ${command} ([a-z-]+)`, 'm').exec(text)?.[1]
   const options = [...text.matchAll(/^ +(--?[\w-]+(?:, +--?[\w-]+)*)(.*)$/gm)].map(([, flags, rest]) => ({
     flags: flags!.split(/, +/),

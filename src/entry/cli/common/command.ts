@@ -1,4 +1,5 @@
 import type { Argv, CommandModule, InferredOptionTypes, Options } from 'yargs'
+import { jsonOption } from './json.ts'
 import type { Bootstrap, bootstrapServer } from './options.ts'
 
 type CamelCase<Name> = Name extends `${infer Head}-${infer Tail}` ? `${Head}${Capitalize<CamelCase<Tail>>}` : Name
@@ -19,8 +20,6 @@ export type ArgumentsOf<Source> = Source extends (yargs: never) => Argv<infer De
   : Source extends Record<string, Options>
     ? Parsed<InferredOptionTypes<Source>>
     : never
-
-export type ClusterArguments = ArgumentsOf<typeof bootstrapServer>
 
 /** The parser of a subcommand whose group has the options of `bootstrapServer`. */
 export type ClusterArgv = Argv<InferredOptionTypes<typeof bootstrapServer>>
@@ -49,7 +48,8 @@ export const command = <Declared, Inherited = object>(
   handler: (args) => run(args as Parsed<Declared>),
 })
 
-export const noOptions = (yargs: ClusterArgv): ClusterArgv => yargs
+export const onlyJson = (yargs: ClusterArgv) => yargs.options(jsonOption)
+export type JsonArguments = ArgumentsOf<typeof onlyJson>
 
 /** Defines a command that only holds subcommands. Each of them also takes the `shared` options. */
 export function commandGroup<Shared extends Record<string, Options>>(

@@ -107,7 +107,10 @@ function unknownCommand(word: string, rest: readonly string[], path: readonly st
  */
 function unknownOptions(names: readonly string[], known: readonly string[]): string {
   const typed = names.filter((name) => !names.some((other) => other !== name && camelCase(other) === name))
-  const meant = typed.map((name) => nearestName(known, name)).filter((name) => name !== undefined)
+  // kcat takes the topic with -t.
+  const meant = typed
+    .map((name) => nearestName(known, name === 't' ? 'topic' : name))
+    .filter((name) => name !== undefined)
   const hint = meant.length === 0 ? '' : ` Did you mean ${meant.map(dashed).join(', ')}?`
   return `Unknown option${typed.length > 1 ? 's' : ''}: ${typed.map(dashed).join(', ')}.${hint}`
 }

@@ -15,6 +15,12 @@ import { rangeOf } from './consume-range.ts'
 
 type ConsumeArguments = ArgumentsOf<typeof consumeOptions>
 
+/** kcat takes the topic with -t. */
+const missingTopic = (timestamp: unknown): string =>
+  typeof timestamp === 'string' && /^[a-z_][\w.-]*$/i.test(timestamp)
+    ? `Missing: the name of a topic. -t is --timestamp here: write "odradek consume ${timestamp}".`
+    : 'Missing: the name of a topic'
+
 const consumeOptions = (yargs: Argv) =>
   yargs
     .options(bootstrapServer)
@@ -25,7 +31,7 @@ const consumeOptions = (yargs: Argv) =>
       alias: 'topic',
       describe: 'names of topics, or some partitions such as orders:0,2',
     })
-    .check(({ topics }) => topics.length !== 0 || 'Missing: the name of a topic', false)
+    .check(({ topics, t }) => topics.length !== 0 || missingTopic(t), false)
     .option('from-beginning', { type: 'boolean', default: false, describe: 'start at the oldest record' })
     .option('offset', {
       alias: 'o',
@@ -46,14 +52,14 @@ const consumeOptions = (yargs: Argv) =>
       default: false,
       describe: 'leave out the records of aborted and open transactions',
     })
-    .option('partition', { type: 'number', describe: 'read only this partition' })
+    .option('partition', { alias: 'p', type: 'number', describe: 'read only this partition' })
     .option('group', {
       alias: 'G',
       type: 'string',
       describe: 'join this consumer group and commit its offsets; committed offsets take precedence over --offset',
     })
     .option('max-messages', {
-      alias: ['n', 'count'],
+      alias: ['n', 'c', 'count'],
       type: 'number',
       default: Number.POSITIVE_INFINITY,
       describe: 'stop after this number of records',

@@ -4,31 +4,34 @@ import { deleteGroups, listGroups } from '../../../tools/client/groups.ts'
 import { checkAll } from '../../../tools/client/outcomes.ts'
 import {
   type ArgumentsOf,
-  type ClusterArguments,
   type ClusterArgv,
   command,
   commandGroup,
-  noOptions,
+  type JsonArguments,
+  onlyJson,
 } from '../common/command.ts'
+import { jsonLine, jsonOption } from '../common/json.ts'
 import { bootstrapServer, table } from '../common/options.ts'
 import { withClient } from '../common/with-client.ts'
 import { groupNames } from './group-names.ts'
 import { resetOffsets, resetOptions } from './groups-reset.ts'
 
-const describeOptions = (yargs: ClusterArgv) =>
-  groupNames(yargs).option('json', { type: 'boolean', default: false, describe: 'print JSON' })
+const describeOptions = (yargs: ClusterArgv) => groupNames(yargs).options(jsonOption)
 
-async function list({ bootstrapServer }: ClusterArguments): Promise<void> {
+async function list({ bootstrapServer, json }: JsonArguments): Promise<void> {
   const groups = await withClient(bootstrapServer, listGroups)
-  const rows = groups.map(({ groupId, state, protocolType }) => [groupId, state, protocolType || '-'])
-  process.stdout.write(table(['GROUP', 'STATE', 'PROTOCOL'], rows.sort()))
+  const listed = groups
+    .map(({ groupId, state, protocolType }) => ({ group: groupId, state, protocol: protocolType || null }))
+    .sort((one, other) => (one.group < other.group ? -1 : 1))
+  const rows = listed.map(({ group, state, protocol }) => [group, state, protocol ?? '-'])
+  process.stdout.write(json ? jsonLine(listed) : table(['GROUP', 'STATE', 'PROTOCOL'], rows))
 }
 
 async function describe({ bootstrapServer, groups, json }: ArgumentsOf<typeof describeOptions>): Promise<void> {
   await withClient(bootstrapServer, async (client) => {
     const described = []
     for (const group of groups) described.push(await describedGroup(client, group))
-    process.stdout.write(json ? `${JSON.stringify(described)}\n` : described.map(groupText).join(''))
+    process.stdout.write(json ? jsonLine(described) : described.map(groupText).join(''))
   })
 }
 
@@ -63,7 +66,7 @@ export const groupsCommand = commandGroup(
   'list, describe and delete consumer groups, and reset their offsets',
   bootstrapServer,
   [
-    command('list', 'list all groups and their states', noOptions, list),
+    command('list', 'list all groups and their states', onlyJson, list),
     command('describe [groups..]', 'show offsets, lag and members', describeOptions, describe),
     command(
       'reset-offsets [groups..]',

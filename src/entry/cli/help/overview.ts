@@ -1,6 +1,11 @@
 /** The text of `odradek --help`. It must fit one screen of 50 lines and 80 columns. */
 export const OVERVIEW = `odradek <command>: a Kafka-wire-compatible broker and its tools
 
+Examples:
+  odradek start --topic orders:3 --console
+  odradek consume orders --from-beginning
+  odradek run -- npm test
+
 Run and test:
   odradek start         run a broker or a cluster; the default command
   odradek run           run a command, such as npm test, beside a broker
@@ -37,11 +42,6 @@ Operate a cluster:
   odradek storage       format, inspect and repair log directories
   odradek scrub         read all logs now, and repair damage
   odradek dump-log      print or verify the files of logs
-
-Examples:
-  odradek start --topic orders:3 --console
-  odradek consume orders --from-beginning
-  odradek run -- npm test
 
 "odradek COMMAND --help" has the options of a command, and --version the build.
 "odradek completion" prints the completion for bash and zsh.

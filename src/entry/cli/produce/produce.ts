@@ -68,7 +68,7 @@ const produceOptions = (yargs: Argv) =>
       default: false,
       describe: 'write an empty value as a tombstone, which deletes its key from a compacted topic',
     })
-    .option('partition', { type: 'number', describe: 'write only to this partition' })
+    .option('partition', { alias: 'p', type: 'number', describe: 'write only to this partition' })
     .option('codec', {
       alias: 'z',
       type: 'string',

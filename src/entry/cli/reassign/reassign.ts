@@ -4,13 +4,14 @@ import type { Move } from '../../../controller/balance/view.ts'
 import { reassignments } from '../../../tools/client/cluster-info.ts'
 import {
   type ArgumentsOf,
-  type ClusterArguments,
   type ClusterArgv,
   command,
   commandGroup,
-  noOptions,
+  type JsonArguments,
+  onlyJson,
 } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
+import { jsonLine } from '../common/json.ts'
 import { bootstrapServer, table } from '../common/options.ts'
 import { warn } from '../common/progress.ts'
 import { withClient } from '../common/with-client.ts'
@@ -113,16 +114,26 @@ async function start(options: ArgumentsOf<typeof startOptions>): Promise<void> {
   })
 }
 
-async function status({ bootstrapServer }: ClusterArguments): Promise<void> {
+async function status({ bootstrapServer, json }: JsonArguments): Promise<void> {
   await withClient(bootstrapServer, async (client) => {
-    const ofBrokers = (await reassignments(client)).map(cellsOf).sort(byTopicAndPartition)
-    const ofDirs = (await runningDirMoves(client)).map((one) => [
-      one.topic,
-      one.partition,
-      one.nodeId,
-      one.from,
-      one.dir,
-    ])
+    const moves = await reassignments(client)
+    const betweenDirs = (await runningDirMoves(client)).map(({ topic, partition, nodeId, from, dir }) => ({
+      topic,
+      partition,
+      broker: nodeId,
+      from,
+      to: dir,
+    }))
+    if (json) {
+      const betweenBrokers = moves.map(({ topic, partitionIndex, ...ids }) => ({
+        topic,
+        partition: partitionIndex,
+        ...ids,
+      }))
+      return void process.stdout.write(jsonLine({ betweenBrokers, betweenDirs }))
+    }
+    const ofBrokers = moves.map(cellsOf).sort(byTopicAndPartition)
+    const ofDirs = betweenDirs.map(Object.values)
     const tables = [
       ...(ofBrokers.length > 0 ? [table(COLUMNS, ofBrokers)] : []),
       ...(ofDirs.length > 0 ? [table(['TOPIC', 'PARTITION', 'BROKER', 'FROM', 'TO'], ofDirs)] : []),
@@ -180,7 +191,7 @@ async function cancel({ bootstrapServer, topic: topics }: ArgumentsOf<typeof top
 export const reassignCommand = commandGroup('reassign', 'move replicas between brokers or disks', bootstrapServer, [
   command('plan', 'show the moves that would balance the cluster', planOptions, plan),
   command('start', 'balance the cluster, or carry out a plan file', startOptions, start),
-  command('status', 'show reassignments in progress', noOptions, status),
+  command('status', 'show reassignments in progress', onlyJson, status),
   command(
     'cancel',
     'cancel reassignments in progress, and remove the throttles that start has set',

@@ -18,6 +18,7 @@ import { misplacedMetadata } from '../../../node/storage/other-metadata-dir.ts'
 import { recoverStorage } from '../../../node/storage/recover-storage.ts'
 import { type ArgumentsOf, command, commandGroup } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
+import { jsonLine, jsonOption } from '../common/json.ts'
 import { warn } from '../common/progress.ts'
 import { resumeCleaningCommand } from './resume-cleaning.ts'
 import { tieredCommands } from './tiered.ts'
@@ -35,6 +36,8 @@ export const DIR_OPTIONS = {
 } as const
 
 const configOption = (yargs: Argv) => yargs.options(DIR_OPTIONS)
+
+const infoOptions = (yargs: Argv) => configOption(yargs).options(jsonOption)
 
 const formatOptions = (yargs: Argv) =>
   configOption(yargs)
@@ -124,9 +127,10 @@ export function configOf(options: Partial<DirArguments>): BrokerConfig {
   return config
 }
 
-function info(options: DirArguments): void {
-  for (const { dir, meta } of storageInfo(createSystem(), configOf(options)))
-    process.stdout.write(`${dir}: ${meta ? metaText(meta) : 'not formatted'}\n`)
+function info(options: ArgumentsOf<typeof infoOptions>): void {
+  const dirs = storageInfo(createSystem(), configOf(options))
+  if (options.json) process.stdout.write(jsonLine(dirs.map(({ dir, meta }) => ({ dir, formatted: !!meta, ...meta }))))
+  else for (const { dir, meta } of dirs) print(`${dir}: ${meta ? metaText(meta) : 'not formatted'}`)
 }
 
 export const metaText = ({ clusterId, directoryId, nodeId, version }: MetaProperties): string =>
@@ -184,7 +188,7 @@ export const storageCommand = commandGroup(
       (yargs) => yargs,
       () => print(newUuid(createSystem())),
     ),
-    command('info', 'show the cluster, node and directory ids of the log directories', configOption, info),
+    command('info', 'show the cluster, node and directory ids of the log directories', infoOptions, info),
     command('format', 'format the log directories of a node', formatOptions, format),
     command('recover', 'rebuild the metadata quorum from this stopped node', recoverOptions, recover),
     command('accept-loss', 'give up damaged records of this stopped node that no replica has', lossOptions, acceptLoss),

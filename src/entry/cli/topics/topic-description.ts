@@ -9,6 +9,7 @@ import {
   topicInfos,
 } from '../../../tools/client/cluster-info.ts'
 import { CONFIG_SOURCE, type Config, topicConfigs } from '../../../tools/client/configs.ts'
+import { jsonLine } from '../common/json.ts'
 import { fromController } from '../common/with-client.ts'
 
 const MIN_ISR = 'min.insync.replicas'
@@ -27,6 +28,7 @@ interface PartitionFilter {
 interface Selection {
   readonly filter: PartitionFilter
   readonly internal: boolean | undefined
+  readonly json?: boolean
 }
 
 interface TopicDescription {
@@ -39,6 +41,8 @@ interface TopicDescription {
   head(overrides: string): string
   /** The printed output for the topic's partitions, with one line for each partition. */
   readonly rows: string
+  /** What --json prints. It is undefined if the filter leaves no partition. */
+  readonly data: object | undefined
 }
 
 /**
@@ -50,17 +54,20 @@ export async function describeTopics(
   names: readonly string[] | null,
   selection: Selection,
 ): Promise<string> {
-  return textOf(await topicDescriptions(client, names, selection))
+  return textOf(await topicDescriptions(client, names, selection), selection)
 }
 
-const textOf = (topics: readonly TopicDescription[]): string =>
-  topics.map(({ head, configs, rows }) => head(overridesText(configs)) + rows).join('')
+const textOf = (topics: readonly TopicDescription[], { json }: Selection): string =>
+  json
+    ? jsonLine(topics.flatMap(({ data }) => data ?? []))
+    : topics.map(({ head, configs, rows }) => head(overridesText(configs)) + rows).join('')
 
 export async function topicDescriptions(
   client: Client,
   names: readonly string[] | null,
-  { filter, internal }: Selection,
+  selection: Selection,
 ): Promise<TopicDescription[]> {
+  const { filter, internal } = selection
   const filtered = Object.values(filter).some((asked) => asked)
   // The partition filters are for finding unhealthy partitions, which matter in internal topics too. So when a filter
   // is set, internal topics are included by default.
@@ -76,19 +83,25 @@ export async function topicDescriptions(
     topics.map((topic) => {
       const configs = configsByTopic.get(topic.name) ?? []
       const minIsr = Number(configs.find(({ name }) => name === MIN_ISR)?.value ?? 1)
-      const rows = topic.partitions.map((partition) => {
+      const shown = topic.partitions.flatMap((partition) => {
         const reassignment = moving.get(reassignmentKey({ topic: topic.name, ...partition }))
-        const isShown = !filtered || matches({ partition, reassignment, live, absent, minIsr }, filter)
-        if (!isShown) return ''
-        const row = rowOf(topic.name, partition, reassignment)
-        const missing = partition.replicaNodes.filter((id) => absent.includes(id))
-        return missing.length === 0 ? row : row.replace(/\n$/, `\tNotAnswering: ${missing}\n`)
+        const state = { partition, reassignment, live, absent, minIsr }
+        return !filtered || matches(state, filter) ? state : []
       })
       const head = (overrides: string) => (filtered ? '' : headOf(topic, moving, overrides))
-      return { name: topic.name, configs, head, rows: rows.join('') }
+      const data = {
+        topic: topic.name,
+        topicId: topic.topicId,
+        partitionCount: topic.partitions.length,
+        replicationFactor: topicFactor(topic, moving),
+        configs: Object.fromEntries(overridesOf(configs).map(({ name, value }) => [name, value])),
+        partitions: shown.map(partitionData),
+      }
+      const rows = shown.map((state) => rowOf(topic.name, state)).join('')
+      return { name: topic.name, configs, head, rows, data: shown.length > 0 ? data : undefined }
     })
   const moves = await fromController(client, reassignments(client), ({ down, silent }) =>
-    textOf(describe(new Map(), [...down, ...silent])),
+    textOf(describe(new Map(), [...down, ...silent]), selection),
   )
   return describe(new Map(moves.map((one) => [reassignmentKey(one), one])), [])
 }
@@ -117,38 +130,52 @@ function factorOf({ replicaNodes }: PartitionInfo, reassignment: Reassignment | 
   return replicaNodes.length - (reassignment?.addingReplicas.length ?? 0)
 }
 
-function headOf({ name, topicId, partitions }: TopicInfo, moving: ReadonlyMap<string, Reassignment>, configs: string) {
-  const [first] = partitions
-  const factor = first ? factorOf(first, moving.get(reassignmentKey({ topic: name, ...first }))) : 0
-  return `Topic: ${name}\tTopicId: ${topicId}\tPartitionCount: ${partitions.length}\tReplicationFactor: ${factor}\tConfigs: ${configs}\n`
+function topicFactor({ name, partitions: [first] }: TopicInfo, moving: ReadonlyMap<string, Reassignment>): number {
+  return first ? factorOf(first, moving.get(reassignmentKey({ topic: name, ...first }))) : 0
 }
 
-function rowOf(topic: string, partition: PartitionInfo, reassignment: Reassignment | undefined): string {
-  const { partitionIndex, leaderId, replicaNodes, isrNodes, eligibleLeaderReplicas, lastKnownElr } = partition
+function headOf(topic: TopicInfo, moving: ReadonlyMap<string, Reassignment>, configs: string): string {
+  const { name, topicId, partitions } = topic
+  return `Topic: ${name}\tTopicId: ${topicId}\tPartitionCount: ${partitions.length}\tReplicationFactor: ${topicFactor(topic, moving)}\tConfigs: ${configs}\n`
+}
+
+const partitionData = ({ partition, reassignment, absent }: State) => ({
+  partition: partition.partitionIndex,
+  leader: partition.leaderId < 0 ? null : partition.leaderId,
+  replicas: partition.replicaNodes,
+  isr: partition.isrNodes,
+  addingReplicas: reassignment?.addingReplicas ?? [],
+  removingReplicas: reassignment?.removingReplicas ?? [],
+  elr: partition.eligibleLeaderReplicas,
+  lastKnownElr: partition.lastKnownElr,
+  notAnswering: partition.replicaNodes.filter((id) => absent.includes(id)),
+})
+
+function rowOf(topic: string, state: State): string {
+  const { partition, leader, replicas, isr, addingReplicas, removingReplicas, elr, lastKnownElr, notAnswering } =
+    partitionData(state)
   const cells = [
     `Topic: ${topic}`,
-    `Partition: ${partitionIndex}`,
-    `Leader: ${leaderId < 0 ? 'none' : leaderId}`,
-    `Replicas: ${replicaNodes.join()}`,
-    `Isr: ${isrNodes.join()}`,
-    ...(reassignment === undefined
-      ? []
-      : [
-          `Adding Replicas: ${reassignment.addingReplicas.join()}`,
-          `Removing Replicas: ${reassignment.removingReplicas.join()}`,
-        ]),
-    `Elr: ${eligibleLeaderReplicas?.join() ?? 'N/A'}`,
-    `LastKnownElr: ${lastKnownElr?.join() ?? 'N/A'}`,
+    `Partition: ${partition}`,
+    `Leader: ${leader ?? 'none'}`,
+    `Replicas: ${replicas}`,
+    `Isr: ${isr}`,
+    ...(state.reassignment ? [`Adding Replicas: ${addingReplicas}`, `Removing Replicas: ${removingReplicas}`] : []),
+    `Elr: ${elr ?? 'N/A'}`,
+    `LastKnownElr: ${lastKnownElr ?? 'N/A'}`,
+    ...(notAnswering.length > 0 ? [`NotAnswering: ${notAnswering}`] : []),
   ]
   return `\t${cells.join('\t')}\n`
 }
+
+const overridesOf = (configs: readonly Config[]): Config[] =>
+  configs.filter(({ configSource }) => configSource !== CONFIG_SOURCE.DEFAULT_CONFIG)
 
 /**
  * Formats a topic's non-default configs. As in kafka-topics, these include values inherited from the broker's
  * configuration.
  */
 export const overridesText = (configs: readonly Config[]): string =>
-  configs
-    .filter(({ configSource }) => configSource !== CONFIG_SOURCE.DEFAULT_CONFIG)
+  overridesOf(configs)
     .map(({ name, value }) => `${name}=${value}`)
     .join()

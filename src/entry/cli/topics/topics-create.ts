@@ -10,15 +10,18 @@ import { parseTopics } from './topic-specs.ts'
 export const createOptions = (yargs: ClusterArgv) =>
   someTopics(yargs, 'topic names, or name:partitions[:replication factor]')
     .option('partitions', {
+      alias: 'p',
       type: 'number',
       describe: 'partitions of each topic [default: num.partitions of the broker]',
     })
     .option('replication-factor', {
+      alias: 'r',
       type: 'number',
       describe: 'replicas of each partition [default: default.replication.factor of the broker]',
     })
     .option('if-not-exists', { type: 'boolean', default: false, describe: 'succeed also if a topic exists' })
     .option('config', {
+      alias: 'c',
       type: 'string',
       array: true,
       nargs: 1,

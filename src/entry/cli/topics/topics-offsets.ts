@@ -3,6 +3,7 @@ import { OFFSET_OF, tryOffsetsAt } from '../../../tools/client/offsets.ts'
 import { type LedPartition, partitionKey } from '../../../tools/client/topic-partitions.ts'
 import type { ArgumentsOf, ClusterArgv } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
+import { jsonOption } from '../common/json.ts'
 import { table } from '../common/options.ts'
 import { parseTime } from '../common/times.ts'
 import { withClient } from '../common/with-client.ts'
@@ -24,7 +25,7 @@ export const offsetsOptions = (yargs: ClusterArgv) =>
       type: 'string',
       describe: 'offset of the first record at or after 2026-01-31T18:30:00 (UTC), or earliest, latest, max-timestamp',
     })
-    .option('json', { type: 'boolean', default: false, describe: 'print JSON' })
+    .options(jsonOption)
 
 type Row = Pick<LedPartition, 'topic' | 'partition'> & Readonly<Record<string, number | string | null>>
 

@@ -4,12 +4,13 @@ import { checkAll, hasSucceeded } from '../../../tools/client/outcomes.ts'
 import { deleteTopics } from '../../../tools/client/topics.ts'
 import {
   type ArgumentsOf,
-  type ClusterArguments,
   type ClusterArgv,
   command,
   commandGroup,
-  noOptions,
+  type JsonArguments,
+  onlyJson,
 } from '../common/command.ts'
+import { jsonLine, jsonOption } from '../common/json.ts'
 import { allowInternalOption, bootstrapServer } from '../common/options.ts'
 import { withClient } from '../common/with-client.ts'
 import { describeTopics } from './topic-description.ts'
@@ -30,17 +31,22 @@ const describeOptions = (yargs: ClusterArgv) =>
     unavailable: filterOption('only partitions without a live leader', 'unavailable-partitions'),
     'under-min-isr': filterOption('only partitions below min.insync.replicas', 'under-min-isr-partitions'),
     'at-min-isr': filterOption('only partitions exactly at min.insync.replicas', 'at-min-isr-partitions'),
+    ...jsonOption,
   })
 
-async function list({ bootstrapServer }: ClusterArguments): Promise<void> {
+async function list({ bootstrapServer, json }: JsonArguments): Promise<void> {
   const topics = await withClient(bootstrapServer, (client) => client.topics(null))
-  for (const { name } of topics.sort(byName)) process.stdout.write(`${name}\n`)
+  const listed = topics
+    .sort(byName)
+    .map(({ name, isInternal, partitions }) => ({ topic: name, internal: isInternal, partitions: partitions.length }))
+  process.stdout.write(json ? jsonLine(listed) : listed.map(({ topic }) => `${topic}\n`).join(''))
 }
 
 async function describe({
   bootstrapServer,
   topics,
   internal,
+  json,
   ...filter
 }: ArgumentsOf<typeof describeOptions>): Promise<void> {
   const { underReplicated, unavailable, underMinIsr, atMinIsr } = filter
@@ -48,6 +54,7 @@ async function describe({
     describeTopics(client, topics.length > 0 ? topics : null, {
       filter: { underReplicated, unavailable, underMinIsr, atMinIsr },
       internal,
+      json,
     }),
   )
   process.stdout.write(text)
@@ -83,7 +90,7 @@ export const topicsCommand = commandGroup(
   'create, list, describe, alter, truncate and delete topics',
   bootstrapServer,
   [
-    command('list', 'list all topics', noOptions, list),
+    command('list', 'list all topics', onlyJson, list),
     command('describe [topics..]', 'show partitions, leaders and replicas', describeOptions, describe),
     command('offsets [topics..]', 'show first and last offsets, or those at a time', offsetsOptions, showOffsets),
     command(

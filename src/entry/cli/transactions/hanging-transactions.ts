@@ -3,6 +3,7 @@ import { openTransactions, withoutCoordinator } from '../../../tools/client/open
 import type { LedPartition } from '../../../tools/client/topic-partitions.ts'
 import type { ArgumentsOf, ClusterArgv } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
+import { jsonLine, jsonOption } from '../common/json.ts'
 import { tabbedTable } from '../common/options.ts'
 import { withClient } from '../common/with-client.ts'
 
@@ -20,6 +21,7 @@ export const findHangingOptions = (yargs: ClusterArgv) =>
       default: 15,
       describe: 'only open transactions whose last record is older than this many minutes',
     })
+    .options(jsonOption)
 
 const COLUMNS = [
   'Topic',
@@ -53,7 +55,7 @@ export async function findHanging(args: FindHangingArguments): Promise<void> {
     one.lastTimestamp,
     Math.floor(ageMs(one.lastTimestamp) / MINUTE_MS),
   ])
-  process.stdout.write(tabbedTable(COLUMNS, rows))
+  process.stdout.write(args.json ? jsonLine(hanging) : tabbedTable(COLUMNS, rows))
 }
 
 const ageMs = (timestamp: number): number => Date.now() - timestamp

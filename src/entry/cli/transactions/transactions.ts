@@ -7,6 +7,7 @@ import {
 } from '../../../tools/client/transaction-info.ts'
 import { type ArgumentsOf, type ClusterArgv, command, commandGroup } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
+import { jsonLine, jsonOption } from '../common/json.ts'
 import { bootstrapServer, tabbedTable } from '../common/options.ts'
 import { withClient } from '../common/with-client.ts'
 import { abort, abortOptions } from './abort-transaction.ts'
@@ -22,12 +23,15 @@ const listOptions = (yargs: ClusterArgv) =>
       type: 'string',
       describe: 'only transactional ids that match this regular expression as a whole',
     })
+    .options(jsonOption)
 
-async function list({ bootstrapServer, ...filters }: ArgumentsOf<typeof listOptions>): Promise<void> {
+async function list({ bootstrapServer, json, ...filters }: ArgumentsOf<typeof listOptions>): Promise<void> {
   const { durationFilter: openForMs, transactionalIdPattern: idPattern } = filters
   const listed = await withClient(bootstrapServer, (client) => listTransactions(client, { openForMs, idPattern }))
   const rows = listed.map((one) => [one.transactionalId, one.coordinatorId, String(one.producerId), one.state])
-  process.stdout.write(tabbedTable(['TransactionalId', 'Coordinator', 'ProducerId', 'TransactionState'], rows))
+  process.stdout.write(
+    json ? jsonLine(listed) : tabbedTable(['TransactionalId', 'Coordinator', 'ProducerId', 'TransactionState'], rows),
+  )
 }
 
 /**
@@ -43,6 +47,7 @@ const describeOptions = (yargs: ClusterArgv) =>
       alias: 'transactional-id',
       describe: 'transactional ids',
     })
+    .options(jsonOption)
     .check((args) => args['transactional-ids'].length !== 0 || 'Missing: a transactional id')
 
 const DESCRIBE_COLUMNS = [
@@ -57,11 +62,16 @@ const DESCRIBE_COLUMNS = [
   'TopicPartitions',
 ]
 
-async function describe({ bootstrapServer, transactionalIds }: ArgumentsOf<typeof describeOptions>): Promise<void> {
+async function describe({
+  bootstrapServer,
+  transactionalIds,
+  json,
+}: ArgumentsOf<typeof describeOptions>): Promise<void> {
   await withClient(bootstrapServer, async (client) => {
-    const rows = []
-    for (const id of transactionalIds) rows.push(await describedRow(client, id))
-    process.stdout.write(tabbedTable(DESCRIBE_COLUMNS, rows))
+    const described = []
+    for (const id of transactionalIds) described.push(descriptionOf(await existing(client, id)))
+    const rows = described.map((one) => Object.values(one).map((value) => String(value ?? 'None')))
+    process.stdout.write(json ? jsonLine(described) : tabbedTable(DESCRIBE_COLUMNS, rows))
   })
 }
 
@@ -86,19 +96,19 @@ async function existing(client: Client, transactionalId: string): Promise<Transa
   return info
 }
 
-async function describedRow(client: Client, transactionalId: string): Promise<(string | number)[]> {
-  const info = await existing(client, transactionalId)
-  const { transactionStartTimeMs: startMs } = info
-  return [
-    info.coordinatorId,
-    transactionalId,
-    String(info.producerId),
-    info.producerEpoch,
-    info.transactionState,
-    info.transactionTimeoutMs,
-    ...(startMs < 0 ? ['None', 'None'] : [startMs, Date.now() - startMs]),
-    info.partitions.join(),
-  ]
+/** Returns the fields in the order of DESCRIBE_COLUMNS. */
+function descriptionOf({ transactionStartTimeMs: startMs, ...info }: TransactionInfo) {
+  return {
+    coordinatorId: info.coordinatorId,
+    transactionalId: info.transactionalId,
+    producerId: info.producerId,
+    producerEpoch: info.producerEpoch,
+    state: info.transactionState,
+    timeoutMs: info.transactionTimeoutMs,
+    startTimeMs: startMs < 0 ? null : startMs,
+    durationMs: startMs < 0 ? null : Date.now() - startMs,
+    partitions: info.partitions,
+  }
 }
 
 /**

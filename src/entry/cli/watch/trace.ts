@@ -9,6 +9,7 @@ import type { Trace, TracedRecord, Wanted } from '../../../tools/console/trace/t
 import { type ArgumentsOf, command } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
 import { EXIT_NOT_CHECKED } from '../common/exit-codes.ts'
+import { jsonOption } from '../common/json.ts'
 import { bootstrapServer, keyValue, table } from '../common/options.ts'
 import { progress, warn } from '../common/progress.ts'
 import { stopSignal } from '../common/stop-signal.ts'
@@ -55,7 +56,7 @@ const traceOptions = (yargs: Argv) =>
     })
     .option('limit', { type: 'number', default: 100, describe: 'list at most so many records, the newest' })
     .option('records', { type: 'boolean', default: false, describe: 'show the start of each value' })
-    .option('json', { type: 'boolean', default: false, describe: 'print JSON' })
+    .options(jsonOption)
     .options(decodeOptions)
 
 type Arguments = ArgumentsOf<typeof traceOptions>

@@ -49,6 +49,13 @@ t.test('the error for a misspelt command or option suggests the correct spelling
     ['topics delete', 'Missing: the name of a topic', 'See odradek topics delete --help.'],
     ['produce', 'Missing: the name of a topic', 'See odradek produce --help.'],
     ['consume -e', 'Missing: the name of a topic', 'See odradek consume --help.'],
+    [
+      'consume -t orders',
+      'Missing: the name of a topic. -t is --timestamp here: write "odradek consume orders".',
+      'See odradek consume --help.',
+    ],
+    ['consume -t 2026-01-31', 'Missing: the name of a topic', 'See odradek consume --help.'],
+    ['produce -t orders', 'Unknown option: -t. Did you mean --topic?', 'See odradek produce --help.'],
     ['produce x --acks 2', 'acks "2": choose one of 0, 1, all.', 'See odradek produce --help.'],
   ]
   for (const [line, first, last] of lines) {
