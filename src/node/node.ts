@@ -419,6 +419,7 @@ export class Node {
           ? { reason: quorum.mayHaveForgotten, remedy: quorum.abstentionRemedy }
           : {}),
       })
+      if (id < 0) this.#tls?.tryOtherSettings(this.#listeners!.controller)
     })
     await quorum.caughtUp()
     waiting.cancel()

@@ -117,15 +117,41 @@ export class NodeTls {
     let first: TlsConfigError | undefined
     for (const dynamic of this.#dynamic.size > 0 ? [this.#dynamic, NO_TEXTS] : [NO_TEXTS]) {
       try {
-        const config = this.#settings(use, dynamic)
-        this.#stamps.set(use.name, this.#reader.stamp(config))
-        return this.#load(use, config)
+        return this.#loadAndWatch(use, this.#settings(use, dynamic))
       } catch (error) {
         if (!(error instanceof TlsConfigError)) throw error
         first ??= error
       }
     }
     throw first
+  }
+
+  #loadAndWatch(use: TlsUse, config: TlsConfig): Loaded {
+    const stamp = this.#reader.stamp(config)
+    const loaded = this.#load(use, config)
+    this.#stamps.set(use.name, stamp)
+    return loaded
+  }
+
+  /**
+   * Switches a listener from its dynamic settings to the static ones, or back, if those can be loaded. A starting node
+   * cannot know which of them the quorum accepts, since the dynamic configs on its disk may be outdated.
+   */
+  tryOtherSettings(name: string | undefined): void {
+    const use = this.#options.uses.find((each) => each.name === name)
+    if (use === undefined) return
+    const running = JSON.stringify(this.#loaded.get(use.name)!.config)
+    for (const [kind, dynamic] of Object.entries({ static: NO_TEXTS, dynamic: this.#dynamic })) {
+      try {
+        const config = this.#settings(use, dynamic)
+        if (JSON.stringify(config) === running) continue
+        this.#loaded.set(use.name, this.#loadAndWatch(use, config))
+        this.#options.logger.info(`listener ${use.name} tries its ${kind} TLS settings to reach the quorum`)
+        return
+      } catch (error) {
+        if (!(error instanceof TlsConfigError)) throw error
+      }
+    }
   }
 
   get certificates(): CertificateEvidence[] {

@@ -1,7 +1,10 @@
 import t from 'tap'
+import { API_KEY } from '../../../protocol/api/index.ts'
 import { type Logger, silentLogger } from '../../../src/base/logger.ts'
 import { createSystem } from '../../../src/base/system/create-system.ts'
+import { Connector } from '../../../src/net/connector.ts'
 import { setUp } from '../../../src/node/config/options.ts'
+import { clientSecurity } from '../../../src/node/connectors.ts'
 import { Node } from '../../../src/node/node.ts'
 import { freePortRow } from '../../ports.ts'
 import { testCa, unusualCertificate } from '../../security/tls/certificates.ts'
@@ -44,4 +47,59 @@ t.test('a sole broker loads a certificate without clientAuth, and warns when a s
   await until(() => refusals().length > 0)
   t.match([own.mismatches, refusals()], [[{ summary: /lacks clientAuth/ }], [/^listener SSL/]])
   for (const node of [second, sole, controller]) await node.stop()
+})
+
+t.test('a starting broker reaches the quorum with its static or its dynamic stores, whichever fit', async (t) => {
+  const dir = t.testdir()
+  const [old, next] = [testCa(dir, 'old'), testCa(dir, 'next')]
+  const port = await freePortRow(1)
+  const system = createSystem()
+  const create = (id: 1 | 2, ca: typeof old, logger = silentLogger) => {
+    const flags = {
+      listeners: id === 1 ? `CONTROLLER://127.0.0.1:${port}` : 'PLAINTEXT://127.0.0.1:0',
+      'node.id': `${id}`,
+      'process.roles': id === 1 ? 'controller' : 'broker',
+      'controller.quorum.voters': `1@127.0.0.1:${port}`,
+      'controller.listener.names': 'CONTROLLER',
+      'listener.security.protocol.map': 'CONTROLLER:SSL,PLAINTEXT:PLAINTEXT',
+      'ssl.keystore.location': ca.keyStore(`${id}.pem`),
+      'ssl.truststore.location': ca.trustStore,
+    }
+    return new Node(system, setUp({ flags, dataDir: `${dir}/${id}` }), logger, (error) => t.error(error))
+  }
+  const started = (node: Node) => node.start().then(() => node)
+  const key = 'listener.name.controller.ssl.truststore.location'
+  const setTrustStore = async (ca: typeof old, value: string | undefined) => {
+    const security = await clientSecurity(system, {
+      'security.protocol': 'SSL',
+      'ssl.truststore.location': ca.trustStore,
+    })
+    const peer = await new Connector(system, security).connect({ host: '127.0.0.1', port }, { clientId: 'test' })
+    const configs = value === undefined ? [] : [{ name: key, value }]
+    const resources = [{ resourceType: 4, resourceName: '2', configs }]
+    const answer = await peer.send(API_KEY.ALTER_CONFIGS, { resources, validateOnly: false })
+    t.match(answer, { responses: [{ errorCode: 0 }] })
+    peer.close()
+  }
+  let controller = await started(create(1, old))
+  let broker = await started(create(2, old))
+  await setTrustStore(old, old.trustStore)
+  await until(() => broker.components!.live.ownTexts.has(key))
+  for (const node of [broker, controller]) await node.stop()
+
+  // Only the dynamic store fits, and the controller comes after the broker has turned to the static one.
+  const lines: string[] = []
+  const logger: Logger = { ...silentLogger, info: (text) => lines.push(text), child: () => logger }
+  const starting = started(create(2, next, logger))
+  await until(() => lines.some((text) => text.includes('tries its static TLS settings')))
+  controller = await started(create(1, old))
+  broker = await starting
+  for (const node of [broker, controller]) await node.stop()
+
+  // Only the static store fits, and the broker's disk lacks the deletion of the dynamic one.
+  controller = await started(create(1, next))
+  await setTrustStore(next, undefined)
+  broker = await started(create(2, next))
+  t.equal(broker.components!.live.ownTexts.size, 0)
+  for (const node of [broker, controller]) await node.stop()
 })
