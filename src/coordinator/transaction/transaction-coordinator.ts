@@ -84,10 +84,16 @@ export class TransactionCoordinator implements TransactionRequests {
       logger,
     })
     this.budget = budget
+    let firstLoadMs: number | undefined
+    const sinceFirstLoadMs = () => {
+      firstLoadMs ??= clock.monotonicMs()
+      return clock.monotonicMs() - firstLoadMs
+    }
     this.#runtime = new CoordinatorRuntime({
       log,
       codec: transactionRecordCodec(options.transactionVersion, logger),
-      createState: (context) => new TransactionShard(context, { config, nowMs, markers, overdue, budget }),
+      createState: (context) =>
+        new TransactionShard(context, { config, nowMs, markers, overdue, budget, sinceFirstLoadMs }),
       clock,
       timers,
       logger,

@@ -18,6 +18,8 @@ export interface TransactionEnvironment {
   readonly budget: MemoryBudget
   /** Is called at each check for a transaction that has timed out by the wall clock. */
   readonly overdue: (transaction: Transaction) => void
+  /** Is called at each load. Returns how long ago this broker has loaded its first partition. */
+  readonly sinceFirstLoadMs: () => number
 }
 
 type OwnOutcome = Outcome<TransactionRecord, void>
@@ -138,11 +140,12 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
     const { config, budget } = this.#env
     budget.loaded()
     this.#confirm()
-    // A coordinator that moves more often than the interval would otherwise never scan.
-    if (this.#transactions.size > 0) this.#context.timers.schedule('first time-outs', 0, () => this.#abortTimedOut())
-    this.#every('time-outs', config['transaction.abort.timed.out.transaction.cleanup.interval.ms'], () =>
-      this.#abortTimedOut(),
-    )
+    const intervalMs = config['transaction.abort.timed.out.transaction.cleanup.interval.ms']
+    // A coordinator that moves more often than the interval would otherwise never scan. But as in Apache Kafka, a broker
+    // that has just started waits for one interval, in which producers can end what the outage has held up.
+    if (this.#env.sinceFirstLoadMs() >= intervalMs && this.#transactions.size > 0)
+      this.#context.timers.schedule('first time-outs', 0, () => this.#abortTimedOut())
+    this.#every('time-outs', intervalMs, () => this.#abortTimedOut())
     this.#every('expiry', config['transaction.remove.expired.transaction.cleanup.interval.ms'], () =>
       this.#removeExpired(),
     )

@@ -20,16 +20,29 @@ t.test('a transaction that is open for longer than its timeout is aborted', asyn
 t.test(
   'a coordinator that moves every few seconds aborts a transaction after its timeout, and not before',
   async (t) => {
-    let h = await Harness.start()
+    const h = await Harness.start()
     await h.add(await h.init(undefined, 12_000), ['orders-0'])
-    for (const written of [[], [], ['abort 1000:1 orders-0']]) {
+    for (const [move, written] of [[], [], ['abort 1000:1 orders-0']].entries()) {
       await h.time.run(5000)
-      h = await h.restart()
+      h.coordinator.leadership.onResignation(0, 2 * move + 1)
+      void h.coordinator.leadership.onElection(0, 2 * move + 2)
       await h.time.run(100)
       t.same(h.leaders.written, written)
     }
   },
 )
+
+t.test('after an outage, a transaction that has timed out stays open for one interval', async (t) => {
+  const h = await Harness.start()
+  await h.add(await h.init(undefined, 1000), ['orders-0'])
+  h.coordinator.shutdown()
+  await h.time.run(5000)
+  const next = await h.restart()
+  await next.time.run(9000)
+  t.equal(next.state(), 'Ongoing 1000:0 orders-0')
+  await next.time.run(2000)
+  t.same(next.leaders.written, ['abort 1000:1 orders-0'])
+})
 
 t.test('a producer is fenced if it commits after its transaction was aborted by the timeout', async (t) => {
   const h = await Harness.start()
