@@ -137,7 +137,7 @@ t.test('a transaction takes no more partitions than its end can be written with'
   const c = await broker(t, {}, 150)
   await c.ask(1, API_KEY.FIND_COORDINATOR, { keyType: 1, coordinatorKeys: ['x'] })
   await c.run(1000)
-  await c.configure(RESOURCE.TOPIC, '__transaction_state', { 'max.message.bytes': '1000' })
+  await c.configure(RESOURCE.TOPIC, '__transaction_state', { 'max.message.bytes': '750' })
   const init = { transactionalId: 'x', transactionTimeoutMs: 60_000 }
   const { producerId, producerEpoch } = await c.ask(1, API_KEY.INIT_PRODUCER_ID, init, { version: 4 })
   const add = async (count: number) => {

@@ -3,8 +3,11 @@ import { changed, type Decision, type Situation } from './decision.ts'
 import type { AddPartitionsRequest } from './ports.ts'
 import { isPrepared, type Transaction } from './transaction.ts'
 
-/** The bytes reserved in a transaction's record for all fields other than the partitions and the transactional id. */
-const OTHER_FIELDS_BYTES = 512
+/**
+ * The most that a transaction's batch takes besides the partitions and the transactional id: 61 bytes for the batch's
+ * header, 32 for the record's, 4 for the key and 72 for the value. A larger reserve would fail a low max.message.bytes.
+ */
+const OTHER_FIELDS_BYTES = 169
 
 /** Adds partitions to the producer's transaction. If no transaction is open, starts one. */
 export function addPartitions(

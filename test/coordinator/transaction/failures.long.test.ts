@@ -149,6 +149,17 @@ t.test(
   },
 )
 
+t.test('under a low message limit, a transaction takes partitions as long as it can still end', async (t) => {
+  const h = await Harness.start()
+  h.log.maxBatchBytes = 250
+  const producer = await h.init()
+  let count = 0
+  while ((await h.add(producer, [`orders-${count}`])) === NONE) count++
+  t.ok(count >= 10)
+  t.equal((await h.commit(producer)).errorCode, NONE)
+  t.equal(h.state(), 'CompleteCommit 1000:1')
+})
+
 const commitOf = ({ producerId, producerEpoch }: { producerId: number; producerEpoch: number }) => ({
   transactionalId: 't',
   producerId,
