@@ -13,7 +13,10 @@ offline() {
 examples() { CLONE=$clone offline node "$repository/compat/install/transcript.js" "${@/#/$clone/}"; }
 
 # Each page with the heading at which its opening ends.
-openings=('cluster.md#What an acknowledged record survives' 'configuration.md#Where settings come from')
+openings=(
+  'cluster.md#What an acknowledged record survives' 'configuration.md#Where settings come from'
+  'record-formats.md#Stating formats' 'testing-reference.md#Fixtures'
+)
 
 # empty_project NAME: enters a project as `npm init` makes it.
 empty_project() { new_project "$1" && rm package.json && npm init -y >/dev/null || exit 1; }

@@ -1,6 +1,7 @@
 // Runs the checks in the current folder, a project that has the package and the runners. Prints TAP.
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { basename, join, resolve } from 'node:path'
 import { APPLICATION_CHECKS } from './application-checks.mjs'
 import { FIXTURE_CHECKS } from './fixture-checks.mjs'
@@ -13,6 +14,12 @@ const recipes = new Map(
   [...page.matchAll(/```[jt]s\n(\/\/ ([\w.-]+\.[mc]?[jt]s)\b[\s\S]*?)```/g)].map((m) => [m[2], m[1]]),
 )
 const unused = new Set(recipes.keys())
+// The suites in JavaScript run the same service.
+const { transpile, ModuleKind, ScriptTarget } = createRequire(resolve('package.json'))('typescript')
+recipes.set(
+  'billing.cjs',
+  transpile(recipes.get('billing.ts'), { module: ModuleKind.CommonJS, target: ScriptTarget.ES2022 }),
+)
 
 /** The commands of the page's `sh` blocks, as arguments of node. */
 const commands = [...page.matchAll(/```sh\nnpx odradek (.*)\n```/g)].map(([, line]) => [
@@ -23,6 +30,8 @@ const [RUN_ON_9092, RUN_PLAYWRIGHT, RUN_SHARED] = commands
 const OWN_NETWORK = ['unshare', '--map-root-user', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', '-']
 
 const VITEST = [resolve('node_modules/vitest/vitest.mjs'), 'run']
+const TSC = resolve('node_modules/typescript/bin/tsc')
+const TYPED = [...recipes.keys()].filter((name) => name.endsWith('.ts'))
 const MOCHA = [resolve('node_modules/mocha/bin/mocha.js')]
 const JESTS = { 29: resolve('jest-29/node_modules/jest/bin/jest.js'), 30: resolve('node_modules/jest/bin/jest.js') }
 
@@ -31,10 +40,15 @@ const JESTS = { 29: resolve('jest-29/node_modules/jest/bin/jest.js'), 30: resolv
  * A name with a folder is a file beside this one. Without names it runs all files of `suite`.
  */
 const CHECKS = [
-  ['Vitest: a running application', ['billing.test.ts', 'billing.cjs'], [...VITEST, 'billing']],
+  ['Vitest: a running application', ['billing.test.ts', 'billing.ts'], [...VITEST, 'billing']],
+  [
+    'TypeScript: the recipes pass tsc --strict',
+    [...TYPED, 'applications/shop.ts'],
+    [TSC, ...'--noEmit --strict --skipLibCheck --module preserve --target es2022 --types node'.split(' '), ...TYPED],
+  ],
   [
     'Vitest: an existing application',
-    ['shop.test.ts', 'applications/shop.cjs', 'applications/mailer.py'],
+    ['shop.test.ts', 'applications/shop.ts', 'applications/shop.cjs', 'applications/mailer.py'],
     [...VITEST, '--testTimeout=30000', 'shop'],
   ],
   [
