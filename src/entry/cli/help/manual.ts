@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
 /** The commands that have a page of their own. command-line.md explains the others. */
-export const PAGES: Readonly<Record<string, string>> = {
+const PAGES: Readonly<Record<string, string>> = {
   '': 'README.md',
   start: 'configuration.md',
   control: 'testing-reference.md',
