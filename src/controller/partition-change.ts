@@ -158,7 +158,9 @@ class TargetState {
     const { partition, elrEnabled, mayHaveMore = [] } = this.#request
     const ahead = partition.leader === NO_LEADER ? mayHaveMore : partition.lastKnownElr
     const dropsRecords = elrEnabled && this.removing.some((id) => ahead.includes(id) && !this.isr.includes(id))
-    if (dropsRecords || this.adding.length < this.removing.length) return staying
+    // Not every unclean election lists such replicas. It may have chosen an added replica that has only half a copy.
+    const isUnvouched = this.removing.length > 0 && this.isr.every((id) => this.adding.includes(id))
+    if (dropsRecords || isUnvouched || this.adding.length < this.removing.length) return staying
     return staying.filter((id) => this.adding.includes(id))
   }
 

@@ -97,7 +97,7 @@ function startReassignment(
     election: 'ONLINE',
     replicas: [...target, ...removing],
     ...(adding.length > 0 ? { adding } : {}),
-    ...(removing.length > 0 ? { removing } : {}),
+    removing,
   }
 }
 

@@ -93,7 +93,8 @@ export class PartitionChecker {
     if (!this.#elr && isr.length === 0) fail('an empty ISR')
     // A reassignment must complete as soon as the ISR contains the added replicas, or all that stay if it gives up any.
     const staying = replicas.filter((id) => !removing.includes(id))
-    const givesUp = adding.length < removing.length || removing.some((id) => partition.lastKnownElr.includes(id))
+    const mayHaveMore = (id: number) => partition.lastKnownElr.includes(id) || isr.every((one) => adding.includes(one))
+    const givesUp = adding.length < removing.length || removing.some(mayHaveMore)
     const awaited = staying.filter((id) => givesUp || adding.includes(id))
     if (adding.length + removing.length > 0 && awaited.length > 0 && awaited.every((id) => isr.includes(id)))
       fail('a finished reassignment was not completed')

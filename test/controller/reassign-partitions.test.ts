@@ -1,6 +1,7 @@
 import t from 'tap'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { alterPartition } from '../../src/controller/alter-partition.ts'
+import { partitionChanges } from '../../src/controller/leadership.ts'
 import { alterPartitionReassignments, listPartitionReassignments } from '../../src/controller/reassign-partitions.ts'
 import { DIRECTORY } from '../../src/metadata/directory-id.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -185,4 +186,19 @@ t.test('a reassignment does not wait for a dead replica that it does not touch',
   t.match(partitionIn(grown), { ...done, replicas: [1, 2, 3], isr: [1, 3], leader: 1 })
   const moved = inSync(reassign(degraded, [3, 2]).after, [1, 3])
   t.match(partitionIn(moved), { ...done, replicas: [3, 2], isr: [3], leader: 3 })
+})
+
+t.test('a reassignment keeps the only full copy when an added replica is elected uncleanly', async (t) => {
+  const unclean = { resourceType: 2, resourceName: TOPIC.name, name: 'unclean.leader.election.enable', value: 'true' }
+  const moving = replayed(reassign(degraded, [3, 2]).after, [record('ConfigRecord', 0, unclean)])
+  const recovered = inSync(replayed(moving, partitionChanges(moving, 1, 'LEAVES', decisionConfig)), [3])
+  t.match(partitionIn(recovered), { leader: 3, removing: [1] })
+  t.same(partitionIn(recovered).replicas, [3, 2, 1])
+  t.same(partitionIn(inSync(recovered, [3, 1])).replicas, [3, 2], 'it ends once that replica has compared its log')
+})
+
+t.test('a reassignment that replaces another keeps all replicas of its target', async (t) => {
+  const replaced = reassign(reassign(degraded, [3, 2]).after, [1, 2, 3]).after
+  const { replicas, isr, removing } = partitionIn(inSync(replaced, [1, 3]))
+  t.same({ replicas, isr, removing }, { replicas: [1, 2, 3], isr: [1, 3], removing: [] })
 })

@@ -46,7 +46,8 @@ export class ElectionChecker implements Checker {
   #checkMove(old: PartitionImage, now: PartitionImage, describe: () => string): void {
     const { adding, removing, isr, replicas, lastKnownElr } = now
     const isArrived = adding.length > 0 && adding.every((id) => isr.includes(id))
-    const waitsForAll = adding.length < removing.length || removing.some((id) => lastKnownElr.includes(id))
+    const mayHaveMore = (id: number) => lastKnownElr.includes(id) || isr.every((member) => adding.includes(member))
+    const waitsForAll = adding.length < removing.length || removing.some(mayHaveMore)
     const keepsOne = isr.some((id) => !removing.includes(id))
     must(!isArrived || waitsForAll || !keepsOne, 'a move waits for a replica that it does not touch', describe)
     const hasEnded = old.adding.length > 0 && adding.length === 0 && old.adding.every((id) => isr.includes(id))
