@@ -16,7 +16,7 @@ import {
   problemOfUsage,
   weaknessIn,
 } from '../security/tls/certificate-problems.ts'
-import type { TlsConfig } from '../security/tls/config.ts'
+import { type TlsConfig, tlsConfig } from '../security/tls/config.ts'
 import { subjectOf } from '../security/tls/distinguished-name.ts'
 import { type PrincipalRules, parsePrincipalRules } from '../security/tls/principal-rules.ts'
 import { checksHostName, problemOfHostNameCheck, tlsContext, tlsSettings } from '../security/tls/settings.ts'
@@ -264,7 +264,10 @@ export class NodeTls {
     return undefined
   }
 
-  /** Applies the dynamic configs to new connections. A node that is starting does not compare new stores with the old. */
+  /**
+   * Applies the dynamic configs. While the node is starting (`isStarting`), all TLS settings take effect. Later, only
+   * key store and trust store settings take effect, as in Apache Kafka.
+   */
   apply(dynamic: Texts, isStarting: boolean): void {
     this.#dynamic = dynamic
     for (const use of this.#options.uses) this.#reload(use, isStarting)
@@ -299,7 +302,8 @@ export class NodeTls {
     const before = this.#loaded.get(use.name)!
     this.#stamps.set(use.name, this.#reader.stamp(before.config))
     try {
-      const config = this.#settings(use, this.#dynamic)
+      const wanted = this.#settings(use, this.#dynamic)
+      const config = isStarting ? wanted : withStoresOf(wanted, before.config)
       const stamp = this.#reader.stamp(config)
       const after = this.#load(use, config)
       const isNew = !isSame(before, after)
@@ -401,6 +405,11 @@ const prefixOf = ({ name }: TlsUse): string => `listener.name.${name.toLowerCase
 
 const isSame = ({ client: one }: Loaded, { client: other }: Loaded): boolean =>
   one.chain === other.chain && one.trusted?.join() === other.trusted?.join()
+
+function withStoresOf(wanted: TlsConfig, running: TlsConfig): TlsConfig {
+  const ofStores = Object.entries(wanted).filter(([name]) => tlsConfig[name as keyof TlsConfig].needsRestart)
+  return { ...running, ...Object.fromEntries(ofStores) }
+}
 
 /** Returns the principal of a client, or a message that says why no principal can be derived from its certificate. */
 function principalOf({ rules }: Loaded, certificate: Buffer | undefined): Principal | string {

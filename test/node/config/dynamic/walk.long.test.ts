@@ -149,14 +149,16 @@ async function walkTls(t: Test, { values, config, effect: [usual, changed], obse
     const { responses } = await node.components!.broker!.call(API_KEY.ALTER_CONFIGS, { resources, validateOnly: false })
     t.equal(responses[0]!.errorMessage, null)
   }
+  // As in Apache Kafka, only stores change at once. A mistake in another key leaves the operator a way in to undo it.
+  const isOfStore = Object.keys(values).every((key) => /\.(keystore|key|truststore)\./.test(key))
   t.equal(await observe(node), usual, 'without the keys')
   await replace(values)
-  t.equal(await observe(node), changed, 'they are set')
+  t.equal(await observe(node), isOfStore ? changed : usual, 'they are set')
   await node.stop()
   node = await start()
   t.equal(await observe(node), changed, 'after a restart')
   await replace({})
-  t.equal(await observe(node), usual, 'they are deleted')
+  t.equal(await observe(node), isOfStore ? usual : changed, 'they are deleted')
 }
 
 const isDynamic = (type: number, { update, inert }: ConfigTable[string]): boolean =>
