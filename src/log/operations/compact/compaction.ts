@@ -68,6 +68,7 @@ export class Compaction {
   readonly #flusher: Flusher
   readonly #examiner: Examiner
   readonly #aborts: TxnIndexReader
+  #leftFrom: number | undefined
 
   constructor(log: LogState, truncator: LogTruncator, flusher: Flusher, examiner: Examiner, aborts: TxnIndexReader) {
     this.#examiner = examiner
@@ -182,6 +183,18 @@ export class Compaction {
     reader.ensureUnchanged()
     this.#log.compactedTo = keysEnd
     this.#log.tombstonesHeldFrom = leftovers.heldFrom
+    this.#warnOfLeftovers(leftovers.leftFrom)
+  }
+
+  /** An operator who relies on a tombstone to erase data must learn that the data is still there. */
+  #warnOfLeftovers(offset: number | undefined): void {
+    if (offset !== undefined && offset !== this.#leftFrom)
+      this.#log.environment.logger.warn(
+        'compaction has kept replaced or deleted records, because their batch would be many times larger without ' +
+          'them; to erase them, write the other keys of that batch again',
+        { dir: this.#log.dir, offset },
+      )
+    this.#leftFrom = offset
   }
 
   /** Cancels the running compaction, which then throws CompactionCancelled. A running repair ends too. */

@@ -8,9 +8,10 @@ import type { KeyOffsets } from './key-offsets.ts'
 export class Leftovers {
   /** The offset of the first tombstone that this compaction has held back. */
   heldFrom: number | undefined
+  /** The offset of the first obsolete record that this compaction has left. */
+  leftFrom: number | undefined
   readonly #keys: KeyOffsets
   readonly #formerHeldFrom: number
-  #isEmpty = true
 
   constructor(keys: KeyOffsets, formerHeldFrom = Number.POSITIVE_INFINITY) {
     this.#keys = keys
@@ -23,7 +24,7 @@ export class Leftovers {
     if (keyBytes === null) return
     if (offset < this.#keys.get(keyBytes, keyStart, keyEnd)) {
       this.#keys.mark(keyBytes, keyStart, keyEnd)
-      this.#isEmpty = false
+      this.leftFrom ??= offset
     } else if (!record.hasValue) {
       this.holds(record)
     }
@@ -31,7 +32,7 @@ export class Leftovers {
 
   /** Returns whether the newest tombstone of a key must stay, and notes it in `heldFrom` if so. */
   holds({ offset, keyBytes, keyStart, keyEnd }: RecordView): boolean {
-    if (keyBytes === null || (this.#isEmpty && offset < this.#formerHeldFrom)) return false
+    if (keyBytes === null || (this.leftFrom === undefined && offset < this.#formerHeldFrom)) return false
     // Without its key in the table, this compaction cannot tell whether a tombstone is still needed.
     const isInTable = this.#keys.get(keyBytes, keyStart, keyEnd) === offset
     const isHeld = isInTable ? this.#keys.isMarked(keyBytes, keyStart, keyEnd) : offset >= this.#formerHeldFrom

@@ -506,15 +506,18 @@ t.test('a batch that grows a little when it is compressed again loses its obsole
 
 t.test('a batch that would become many times larger stays as it is, until it can shrink', async (t) => {
   const w = new LogWorld(COMPACT)
+  const warnings = t.capture(w.environment.logger, 'warn')
   const size = putRepeated(w, ['a'])
   put(w, 'a=2')
   await compact(w)
+  t.match(warnings.args(), [[/has kept replaced or deleted records/, { offset: 0 }]])
   t.same([keysIn(w), stored(w)[0]!.sizeInBytes], ['0:a=* 91:a=2', size])
   t.equal(w.log.compaction.plan().dirtyRatio, 0, 'the cleaner does not try again at once')
   replaceFillers(w, 50)
   put(w, 'a=3')
   await compact(w)
   t.same([keysIn(w), stored(w)[0]!.recordCount], ['142:a=3', 40])
+  t.same(warnings.args(), [])
 })
 
 t.test('a tombstone stays for as long as an unchanged batch has an older record of its key', async (t) => {
