@@ -14,7 +14,10 @@ import type { RouteRequest, SchemaQuestion, ThreadData, ToThread } from './messa
 const ROOM_BYTES = { running: 8 * MIB, start: 16 * MIB }
 /** With less room than this, the memory may run out before a check at the usual interval. */
 const TIGHT_BYTES = 48 * MIB
-const ROOM_CHECK_MS = { usual: 1000, tight: 25 }
+const ROOM_CHECK_MS = { usual: 1000, tight: 25, resting: 250 }
+/** A process rests when this many checks in a row have found that its memory has hardly grown. */
+const CHECKS_TO_REST = 40
+const CALM_BYTES = 256 * 1024
 
 export interface RouteThreadOptions {
   readonly listener: OwnListener
@@ -36,6 +39,7 @@ export class RouteThread {
   #check: Timer | undefined
   #isClosed = false
   #hasGivenWay = false
+  #calm = { checks: 0, bytes: 0 }
 
   /** Starts the worker thread. Throws an ExpectedError if the thread's script has not been built. */
   constructor(options: RouteThreadOptions) {
@@ -65,6 +69,7 @@ export class RouteThread {
     if (this.#isClosed) throw closed()
     this.#maybeGiveWay()
     if (this.#hasGivenWay) throw displaced()
+    this.#calm.checks = 0
     this.#watchRoom()
     const { tls, metadataVersion } = this.#options
     return this.#thread.call({
@@ -86,7 +91,14 @@ export class RouteThread {
     const isTight =
       !this.#hasGivenWay && (memory.hasBorrowedFromFeatures || memory.displaces(TIGHT_BYTES, anonymousBytes))
     if (isTight) this.#maybeGiveWay()
-    this.#check = systemTimers.after(ROOM_CHECK_MS[isTight ? 'tight' : 'usual'], () => this.#watchRoom())
+    const pace = !isTight ? 'usual' : memory.hasBorrowedFromFeatures || !this.#isResting() ? 'tight' : 'resting'
+    this.#check = systemTimers.after(ROOM_CHECK_MS[pace], () => this.#watchRoom())
+  }
+
+  #isResting(): boolean {
+    const bytes = anonymousBytes() ?? 0
+    this.#calm = { checks: bytes > this.#calm.bytes + CALM_BYTES ? 0 : this.#calm.checks + 1, bytes }
+    return this.#calm.checks >= CHECKS_TO_REST
   }
 
   #maybeGiveWay(): void {
