@@ -117,7 +117,7 @@ export async function checkStableGroup({ bootstrap, groupId, members }) {
   const group = await eventually('the group is stable with all members', async () => {
     const found = (await admin.describeGroups({ groups: [groupId] })).get(groupId)
     const hasAll = found.members.size === members.length && sharedEvenly(members, partitions)()
-    return found.state === 'STABLE' && hasAll && found
+    return found.state.toUpperCase() === 'STABLE' && hasAll && found
   })
   assert.equal(group.protocolType, 'consumer')
   assert.deepEqual([...group.members.keys()].sort(), members.map(({ consumer }) => consumer.memberId).sort())
@@ -131,7 +131,7 @@ export async function checkStableGroup({ bootstrap, groupId, members }) {
 
 export const checkEmptyGroup = ({ bootstrap, groupId }) =>
   withAdmin(bootstrap, async (admin) => {
-    assert.equal((await admin.describeGroups({ groups: [groupId] })).get(groupId).state, 'EMPTY')
+    assert.equal((await admin.describeGroups({ groups: [groupId] })).get(groupId).state.toUpperCase(), 'EMPTY')
     await admin.deleteGroups({ groups: [groupId] })
     assert(!(await admin.listGroups()).has(groupId))
   })

@@ -118,14 +118,18 @@ scenario('groups: a restarted static member gets its partition back', async ({ b
     'stays',
   ])
   const fenced = new Promise((resolve) => {
-    leaves.consumer.on('consumer:heartbeat:error', ({ error }) => resolve(errorNames(error)))
+    leaves.consumer.on('consumer:heartbeat:error', ({ error }) =>
+      resolve(errorNames(error).includes('FENCED_INSTANCE_ID')),
+    )
+    // Version 2 hides the error, and joins again. The stable group gives it no other reason to.
+    leaves.consumer.once('consumer:rejoin', () => resolve(true))
   })
   const again = await member(bootstrap, groupId, topic, received, { groupInstanceId: 'leaves' })
   await eventually(
     'the new member has its partition',
     () => again.assigned().length === 1 && again.assigned()[0] !== stays.assigned()[0],
   )
-  assert((await fenced).includes('FENCED_INSTANCE_ID'), 'the old member is fenced')
+  assert(await fenced, 'the old member is fenced')
   await Promise.allSettled([leaves.leave(), again.leave(), stays.leave()])
 })
 
