@@ -157,3 +157,25 @@ for (const extensions of ['', 'extensions 100 to 199;'])
       t.equal(edit(schema, set, (json) => delete json.seats).bytes.length, 0)
     },
   )
+
+t.test('an edited item of a list leaves its defaults unset, and set, as they were', async (t) => {
+  const schema = protobuf(`syntax = "proto2"; message Trip { optional string route = 1; optional Trip next = 3;
+    repeated Trip stops = 4; optional int32 seats = 5 [default = 7];
+    repeated group Leg = 6 { optional int32 km = 1; optional bool paid = 2 [default = true]; } }`)
+  const tripOf = (route: string, km: number, ...more: Json[]) =>
+    schema.encode({ stops: [{}, { route, next: {} }, { route, seats: 7 }, ...more], leg: [{ km }] }, { bare })
+  const { bytes } = edit(schema, tripOf('a', 1), (json) => {
+    json.stops[1].route = json.stops[2].route = 'b'
+    json.stops.push({ seats: 7 })
+    json.leg[0].km = 2
+  })
+  t.same(bytes, tripOf('b', 2, { seats: 7 }))
+})
+
+t.test('a member of a oneof that an edit sets replaces a member that the schema lacks', async (t) => {
+  const [older, newer] = ['', 'string boat = 2;'].map((member) =>
+    protobuf(`syntax = "proto3"; message Trip { oneof by { string bus = 1; ${member} } ${member && 'int32 km = 3;'} }`),
+  ) as [Schema, Schema]
+  const { bytes } = edit(older, newer.encode({ boat: 'a', km: 5 }, { bare }), (json) => (json.bus = 'b'))
+  t.strictSame(read(newer, bytes).json, { bus: 'b', km: 5 })
+})

@@ -48,6 +48,9 @@ const shownOf = ({ json }: Side, field: Field) =>
 /** The fields of a message that may come in several parts. */
 const inside = ({ fields, json }: Side): Side => ({ fields: fields.flatMap(({ body }) => occurrencesIn(body)), json })
 
+const itemOf = ({ fields, json }: Side, at: number): Side =>
+  inside({ fields: [fields[at]!], json: isList(json) ? json[at] : undefined })
+
 const only = (side: Side, number: number, json = side.json): Side => ({
   fields: side.fields.filter((one) => one.number === number),
   json,
@@ -91,7 +94,10 @@ class Join {
       ] as const
       return this.#unit(type, unit.kind === 'oneof' ? unit.fields : [unit], ...sides, path)
     })
-    return Buffer.concat([...units, ...wholes(old.get(undefined) ?? [])])
+    const unknown = wholes(old.get(undefined) ?? [])
+    // An unknown field may be a newer member of a oneof that the edit has set, and the last member counts.
+    const setsOneof = [...now.keys()].some((unit) => unit?.kind === 'oneof' && !old.has(unit))
+    return Buffer.concat(setsOneof ? [...unknown, ...units] : [...units, ...unknown])
   }
 
   #unit(type: DescMessage, members: readonly Field[], before: Side, after: Side, path: string): Buffer[] {
@@ -111,14 +117,14 @@ class Join {
     drop(before.fields.slice(0, start))
     const old = { fields: before.fields.slice(start), json: shownOf(before, field) }
     const now = { fields: after.fields, json: shownOf(after, field) }
-    if (field.fieldKind === 'list') return this.#list(old, now, drop)
+    if (field.fieldKind === 'list') return this.#list(field.message!, old, now, drop)
     const within = `${path}.${field.name}`
     if (field.fieldKind === 'map') return this.#map(field, old, now, within, drop)
     return [wrapped(first!, this.message(field.message!, inside(old), inside(now), within))]
   }
 
   /** Items have no identity. An item keeps its bytes if the original has one that looks the same. */
-  #list(before: Side, after: Side, drop: (fields: readonly Occurrence[]) => void): Buffer[] {
+  #list(type: DescMessage, before: Side, after: Side, drop: (fields: readonly Occurrence[]) => void): Buffer[] {
     // Unlike JSON.stringify alone, this tells -0 from 0.
     const lookOf = ({ json }: Side, at: number) =>
       JSON.stringify(isList(json) ? json[at] : null, (_, one) => (Object.is(one, -0) ? '-0' : one))
@@ -128,12 +134,19 @@ class Join {
     ]
     const moved = [...old.keys()].filter((at) => old[at] !== now[at])
     const unused = groupBy(moved.reverse(), (at) => old[at])
-    const items = after.fields.map(
-      (item, at) => before.fields[old[at] === now[at] ? at : (unused.get(now[at])?.pop() ?? -1)] ?? item,
-    )
+    const kept = now.map((look, at) => before.fields[old[at] === look ? at : (unused.get(look)?.pop() ?? -1)])
     // If one of several equal items is gone, it may have been any of them.
     drop(before.fields.filter((_, at) => unused.get(old[at])?.length))
-    return wholes(items)
+    // The other items are paired in their order, so that a default that was only shown stays unset. Hidden data does not
+    // follow such a guess.
+    const gone = [...unused.values()].flat().sort((one, other) => other - one)
+    return after.fields.map((item, at) => {
+      const from = kept[at] ? undefined : gone.pop()
+      if (from === undefined) return (kept[at] ?? item).whole
+      const was = itemOf(before, from)
+      if (hiddenIn(type, was.fields, this.#registry, '') !== undefined) return item.whole
+      return wrapped(item, this.message(type, was, itemOf(after, at), ''))
+    })
   }
 
   #map(
