@@ -49,7 +49,7 @@ export declare function with${kind}<${parameters}GroupId extends string = never,
   const names = `Name extends keyof ${options} | keyof Fixtures.FixtureOptions<never> = never, `
   return (
     signature(names, `options: ${options} & Giving<Name>`, `${running} & Given<Name>`) +
-    `export declare function with${kind}(options: never): never;\n`.repeat(2) +
+    `export declare function with${kind}(options: never): unknown;\n`.repeat(2) +
     signature('', `options?: ${options}`, running)
   )
 }

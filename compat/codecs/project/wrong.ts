@@ -35,6 +35,10 @@ takes<string>((await broker.topic(untyped).waitForMessages(1))[0].value) // wron
 takes<string>((await broker.topic(defineTopic('a')).waitForMessages(1))[0].value) // wrong
 await broker.topic(defineTopic('a')).produce([{ value: { any: 'thing' } }])
 
+const anyName = JSON.parse('"orders"')
+await broker.topic(anyName).produce([{ value: {}, valueSubject: 'orders-value' }])
+takes<typeof withBroker>(() => anyName)
+
 const users = defineTopic('users', {
   key: z.object({ id: z.number() }),
   value: { encode: async (at: Date) => Buffer.from(at.toJSON()), decode: async (bytes) => new Date(bytes.toString()) },

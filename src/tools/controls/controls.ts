@@ -255,10 +255,11 @@ export interface TestControls {
    * call. If any record is invalid, nothing is written.
    */
   produce(topic: string, records: readonly RecordToProduce[]): Promise<ProducedRecord[]>
-  /** Returns the topic of a result of `defineTopic`, with the types of its keys and values. */
-  topic<Key, Value, Tombstones>(definition: TopicDefinition<Key, Value, Tombstones>): TopicOf<Key, Value, Tombstones>
   /** Returns a topic whose values are written and read as objects. Nothing checks them against `Value`. */
   topic<Value = unknown>(name: string): TypedTopic<Value>
+  // A name of the type `any` takes the first signature, so this one must not come first.
+  /** Returns the topic of a result of `defineTopic`, with the types of its keys and values. */
+  topic<Key, Value, Tombstones>(definition: TopicDefinition<Key, Value, Tombstones>): TopicOf<Key, Value, Tombstones>
   /** With a Standard Schema, such as one of Zod's, each value that is written or read must fit it. */
   topic<Input, Output>(name: string, schema: StandardSchema<Input, Output>): TypedTopic<Input, Output>
   /**
