@@ -222,3 +222,11 @@ t.test('a string with half of a surrogate pair is refused', async (t) => {
   t.throws(() => avro('"string"').encode('\ud800'), /surrogate/)
   t.throws(() => avro({ type: 'map', values: 'int' }).encode({ '\ud800': 1 }), /surrogate/)
 })
+
+t.test('a union takes an object for a printed Uint8Array only if no branch fits otherwise', async (t) => {
+  const schema = avro(
+    JSON.stringify([record('Raw', { data: 'bytes' }), record('Named', { data: { type: 'map', values: 'string' } })]),
+  )
+  t.same(schema.encode({ data: {} }), hex('02 00'))
+  t.same(schema.encode({ data: { 0: 5 } }), hex('00 02 05'))
+})
