@@ -27,7 +27,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'snapshot-keeps-one-batch',
     breaks: "a leader recognizes the retry of each of a producer's last five batches",
     simulatorFlags: ['--minutes', '0.3'],
-    likelySeeds: [8, 36, 51],
+    likelySeeds: [46],
     patches: [
       {
         file: 'src/log/state/producers/producer-state.ts',
