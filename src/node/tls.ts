@@ -61,7 +61,7 @@ interface Loaded {
 }
 
 export interface NodeTlsOptions {
-  readonly system: Pick<System, 'disk' | 'timers' | 'clock'>
+  readonly system: Pick<System, 'disk' | 'timers' | 'clock' | 'random'>
   readonly logger: Logger
   /** The static settings, which come from the configuration file, environment variables and command-line flags. */
   readonly given: Texts
@@ -94,6 +94,7 @@ export class NodeTls {
   /** The listeners that had no peers when their stores were last judged. */
   readonly #alone = new Set<TlsUse>()
   #dynamic: Texts
+  #maySitOut = false
   readonly #scheduler: Scheduler
 
   /** Loads the key stores and trust stores of all TLS listeners. Throws a ConfigError if one cannot be used. */
@@ -139,7 +140,10 @@ export class NodeTls {
    */
   tryOtherSettings(name: string | undefined): void {
     const use = this.#options.uses.find((each) => each.name === name)
-    if (use === undefined) return
+    // Nodes that all switched at each call could keep opposite settings for ever, so a node may sit out one call.
+    const sitsOut = this.#maySitOut && this.#options.system.random.below(2) === 0
+    this.#maySitOut = !sitsOut
+    if (use === undefined || sitsOut) return
     const running = JSON.stringify(this.#loaded.get(use.name)!.config)
     for (const [kind, dynamic] of Object.entries({ static: NO_TEXTS, dynamic: this.#dynamic })) {
       try {

@@ -180,7 +180,7 @@ t.test('a new certificate that is not valid yet is loaded as soon as it becomes 
   const given = new Map([['ssl.keystore.location', ca.keyStore('node.pem')]])
   const uses = [{ name: 'SSL', listens: true, isBetweenNodes: false, namesClients: true }]
   const own = new NodeTls({
-    system: { disk: system.disk, clock: time, timers: time },
+    system: { disk: system.disk, clock: time, timers: time, random: system.random },
     logger: silentLogger,
     given,
     uses,
@@ -203,7 +203,7 @@ t.test('a certificate without clientAuth is refused only where nodes would ask e
   const time = new ManualTime(Date.parse('2030-01-01T00:00:00Z'))
   const open = (store: string, clientAuth: string, hasPeers: boolean) =>
     new NodeTls({
-      system: { disk: system.disk, clock: time, timers: time },
+      system: { disk: system.disk, clock: time, timers: time, random: system.random },
       logger: silentLogger,
       given: new Map(
         Object.entries({
