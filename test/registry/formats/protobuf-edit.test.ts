@@ -170,6 +170,12 @@ t.test('an edited item of a list leaves its defaults unset, and set, as they wer
     json.leg[0].km = 2
   })
   t.same(bytes, tripOf('b', 2, { seats: 7 }))
+  const stopsOf = (...stops: Json[]) => schema.encode({ stops }, { bare })
+  const shortened = edit(schema, stopsOf({ route: 'a' }, { route: 'b', seats: 7 }), (json) => {
+    json.stops.shift()
+    json.stops[0].route = 'c'
+  })
+  t.same(shortened.bytes, stopsOf({ route: 'c', seats: 7 }), 'it is not taken for an item that was deleted')
 })
 
 t.test('a member of a oneof that an edit sets replaces a member that the schema lacks', async (t) => {

@@ -140,6 +140,8 @@ class Join {
     // The other items are paired in their order, so that a default that was only shown stays unset. Hidden data does not
     // follow such a guess.
     const gone = [...unused.values()].flat().sort((one, other) => other - one)
+    // If items were also deleted, nothing tells which of the old ones an edited item was.
+    if (gone.length > kept.filter((item) => item === undefined).length) gone.length = 0
     return after.fields.map((item, at) => {
       const from = kept[at] ? undefined : gone.pop()
       if (from === undefined) return (kept[at] ?? item).whole
