@@ -48,7 +48,8 @@ async function burst(wire: Wire, { name, random, targets, transaction }: Round):
       const baseSequence = sequences.get(topic) ?? 0
       const records = buildBatch({
         records: [{ key: null, value, timestamp: Date.now() }],
-        codec: size > 100_000 ? Codec.GZIP : Codec.NONE,
+        // One large batch that the broker must compress is enough work to start a codec thread, also on a busy machine.
+        codec: size > 100_000 && (topic !== 'b' || number % 5 > 0) ? Codec.GZIP : Codec.NONE,
         ...(transaction && { ...transaction, baseSequence, isTransactional: true }),
       })
       sequences.set(topic, baseSequence + 1)

@@ -88,8 +88,8 @@ function matchesTable() {
   const section = readFileSync(path('../../../docs/testing.md'), 'utf8')
     .split('# Settings by library')[1]
     .split('\n#')[0]
-  const rows = Array.from(section.matchAll(/^\| (.+?) \|/gm)).slice(1)
-  const swallowing = section.split('A handler that throws')[1]
+  const [settings, swallowing] = section.split('If a handler throws')
+  const rows = Array.from(settings.matchAll(/^\| (.+?) \|/gm)).slice(1)
   assert.deepEqual(
     rows.map(([, library]) => [library, swallowing.includes(library)]),
     Object.entries(SERVICES).map(([library, { swallows }]) => [library, swallows !== undefined]),

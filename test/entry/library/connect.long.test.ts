@@ -26,7 +26,7 @@ t.test('connect gives the results of the controls in the process', async (t) => 
   t.strictSame(await remote.waitForPartition('orders', 0, { isr: [1] }), await broker.waitForPartition('orders', 0))
   t.strictSame(await remote.activity.groupEvents('a/b'), broker.activity.groupEvents('a/b'))
   t.strictSame(await remote.activity.requests({ api: 'JoinGroup' }), broker.activity.requests({ api: 'JoinGroup' }))
-  t.match(await remote.report(), /orders-1 offset 0 {2}key \(1 byte\) {2}value {"cents":5}/)
+  t.match(await remote.report(), /orders-1 offset 0 {2}key 0xff \(1 byte\) {2}value {"cents":5}/)
   await consumer.disconnect()
   const timeout = await remote.waitForIdle({ timeoutMs: 1 }).catch((error) => error)
   t.ok(timeout instanceof WaitTimeout)

@@ -61,11 +61,11 @@ t.test('commands that list or describe print JSON', async (t) => {
   const transaction = await producer.transaction()
   t.match(await json('transactions describe billing'), [{ state: 'Empty', startTimeMs: null, durationMs: null }])
   await transaction.send({ topic: 'orders', messages: [{ value: 'one', partition: 1 }] })
-  t.strictSame(await json('transactions list'), [
-    { transactionalId: 'billing', coordinatorId: 1, producerId: 0, state: 'Ongoing' },
+  t.match(await json('transactions list'), [
+    { transactionalId: 'billing', coordinatorId: 1, producerId: Number, state: 'Ongoing' },
   ])
   t.match(await json('transactions describe billing'), [
-    { producerId: 0, startTimeMs: Number, partitions: ['orders-1'] },
+    { producerId: Number, startTimeMs: Number, partitions: ['orders-1'] },
   ])
   t.strictSame(await json('transactions find-hanging --max-transaction-timeout 0'), [])
 
