@@ -95,6 +95,8 @@ export class KafkaJsLoad implements Load {
   }
 }
 
+const NEXT_FETCH_MS = 15_000
+
 /** Runs a consumer group with the kafkajs client and its default settings, and records what the group reads. */
 export class KafkaJsGroup {
   readonly errors: string[] = []
@@ -134,6 +136,12 @@ export class KafkaJsGroup {
 
   async stop(): Promise<void> {
     this.#mayRunAgain = false
+    // kafkajs loops for ever if it is stopped while it replaces its fetchers. It starts no Fetch during that time.
+    // A consumer that has crashed starts none either.
+    await new Promise((resolve) => {
+      const timer = setTimeout(resolve, NEXT_FETCH_MS)
+      this.#consumer.on(this.#consumer.events.FETCH_START, () => resolve(clearTimeout(timer)))
+    })
     await this.#consumer.disconnect()
   }
 
