@@ -133,6 +133,8 @@ what neither stored state nor the other buffers need. \`schemas\` is at most 64 
 
 ${table(['Budget', 'Holds', 'Where', 'For each', ...sizes.map(number)], rows)}
 
+## Replicas
+
 ${table(['Memory in MiB', ...sizes.map(number)], [['Most replicas of a broker', ...counts]])}
 `
 }
