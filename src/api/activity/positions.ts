@@ -30,6 +30,8 @@ const partitionKey = ({ topic, partition }: TopicPartition): string => `${topic}
 interface Assignment {
   readonly clientId: string
   readonly atMs: number
+  /** False from the member's join until it has got the assignment. */
+  readonly isSent: boolean
   /** When its client last asked for an offset that it had not asked for since the assignment. */
   lastStepMs: number
   looksSinceStep: number
@@ -67,17 +69,21 @@ export class Positions implements Facts {
     this.#clock = clock
   }
 
-  assigned({ clientId }: Link, { groupId, memberId }: Member): void {
+  assigned(link: Link, member: Member): void {
+    this.#begin(link, member, true)
+  }
+
+  #begin({ clientId }: Link, { groupId, memberId }: Member, isSent: boolean): void {
     const members = this.#assignments.get(groupId) ?? new BoundedMap<string, Assignment>(MAX_TRACKED)
     const atMs = this.#clock.monotonicMs()
-    const assignment = { clientId, atMs, lastStepMs: atMs, looksSinceStep: 0 }
+    const assignment = { clientId, atMs, isSent, lastStepMs: atMs, looksSinceStep: 0 }
     this.#assignments.set(groupId, members.set(memberId, assignment))
     this.#starting.set(assignment, new Set())
   }
 
   /** A classic group is Stable with the SyncGroup of its leader, which may come before that of this member. */
   heard(link: Link, member: Member, step: 'join' | 'heartbeat', isAccepted: boolean): void {
-    if (step === 'join' && isAccepted) this.assigned(link, member)
+    if (step === 'join' && isAccepted) this.#begin(link, member, false)
   }
 
   left(_link: Link, { groupId, memberId }: Member): void {
@@ -142,7 +148,7 @@ export class Positions implements Facts {
   }
 
   /**
-   * Names a partition of `group` whose member has not fetched since its assignment, and may still do so.
+   * Names a member of `group` that has not got its assignment, or has not fetched since, and may still do so.
    * @param others the other groups
    * @param hasInput whether the group subscribes to a topic that exists
    */
@@ -157,6 +163,7 @@ export class Positions implements Facts {
       if (assignment === undefined) continue
       if (++assignment.looksSinceStep > STEP_WITHIN_LOOKS && nowMs - assignment.lastStepMs > STEP_WITHIN_MS) continue
       if (awaitsRejoin) first ??= 'its leader has assigned no partition yet'
+      if (!assignment.isSent) first ??= `member ${memberId} has not asked for its assignment yet`
       const missing = partitions
         .map(partitionKey)
         .find((key) => claims.get(`${key} ${assignment.clientId}`)!.unserved > 0)

@@ -9,6 +9,11 @@ import { until } from '../../until.ts'
 
 /** A subscription of the consumer protocol, in version 0, to the topic `orders`. */
 const SUBSCRIPTION = Buffer.from('0000' + '00000001' + '0006' + '6f7264657273' + 'ffffffff', 'hex')
+/** An assignment of the consumer protocol, in version 0, of the partition `orders-0`. */
+export const ASSIGNMENT = Buffer.from(
+  '0000' + '00000001' + '0006' + '6f7264657273' + '0000000100000000' + 'ffffffff',
+  'hex',
+)
 export const groupId = 'billing'
 export const JAVA = 'apache-kafka-java'
 /** A library that never closes a connection while it lives. */
@@ -50,7 +55,12 @@ export async function start(t: Test, options: BrokerOptions = {}) {
   return { test, members, end, wait }
 }
 
-function sendJoin(wire: Wire, memberId: string, groupInstanceId: string | null = null, sessionTimeoutMs = 600_000) {
+export function sendJoin(
+  wire: Wire,
+  memberId: string,
+  groupInstanceId: string | null = null,
+  sessionTimeoutMs = 600_000,
+) {
   const timeouts = { sessionTimeoutMs, rebalanceTimeoutMs: 600_000 }
   const protocols = [{ name: 'range', metadata: SUBSCRIPTION }]
   const request = { groupId, memberId, groupInstanceId, protocolType: 'consumer', protocols, ...timeouts }
@@ -81,6 +91,11 @@ export const JOINS = {
   share: (wire: Wire, memberId: string) => wire.send(API_KEY.SHARE_GROUP_HEARTBEAT, 1, { ...subscription, memberId }),
   streams: (wire: Wire, memberId: string, instanceId: string | null = null) =>
     wire.send(API_KEY.STREAMS_GROUP_HEARTBEAT, 1, { groupId, ...joinOf(memberId, '0:orders'), instanceId }),
+}
+
+export function fetchOrders(wire: Wire, fetchOffset: number, clientId = 'test') {
+  const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 << 20 }] }]
+  return wire.send(API_KEY.FETCH, 11, { maxWaitMs: 0, minBytes: 1, topics }, { clientId })
 }
 
 /** Sends a JoinGroup that has to wait. */
