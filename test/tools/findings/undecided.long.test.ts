@@ -1,5 +1,7 @@
 import type { EachMessageHandler } from 'kafkajs'
 import t from 'tap'
+import { API_KEY } from '../../../protocol/api/index.ts'
+import * as members from '../../coordinator/group/wire-members.ts'
 import { until } from '../../until.ts'
 import { routesAt } from '../console/routes.ts'
 import { start } from '../controls/setup.ts'
@@ -22,6 +24,32 @@ t.test('a group that has fetched everything and committed nothing is named, and 
   t.match(await look('--ignore', 'group-stuck'), CLEAN)
   await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '100' }])
   t.match(await look(), CLEAN)
+})
+
+t.test('doctor claims no fetches for a group that fetches under another client id, as brod does', async (t) => {
+  const { test } = await members.start(t, { topics: { orders: { seed: values(100) } } })
+  const [coordinator, fetcher] = [await test.connect(), await test.connect()]
+  const { memberId, generationId } = await members.sendJoin(coordinator, await members.newId(coordinator))
+  const member = { groupId: members.groupId, memberId, generationId }
+  await coordinator.send(API_KEY.SYNC_GROUP, 3, {
+    ...member,
+    assignments: [{ memberId, assignment: members.ASSIGNMENT }],
+  })
+  await coordinator.send(API_KEY.OFFSET_FETCH, 5, {
+    groupId: members.groupId,
+    topics: [{ name: 'orders', partitionIndexes: [0] }],
+  })
+  await every(test.broker, '3m', 5, async () => {
+    await coordinator.send(API_KEY.HEARTBEAT, 3, member)
+    await members.fetchOrders(fetcher, 100, 'brod')
+  })
+  const { code, stdout } = await doctor(test.broker.bootstrapServers)
+  t.equal(code, 0)
+  t.match(
+    stdout,
+    /billing has left up to 100 records of orders-0 uncommitted .* do not know .* began after these records/,
+  )
+  t.notMatch(stdout, /received|--to-offset/)
 })
 
 for (const hasCommit of [false, true])

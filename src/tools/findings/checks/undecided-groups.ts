@@ -100,14 +100,17 @@ function describe(survey: Survey, doubts: readonly Doubt[], isMoving: boolean): 
   const { groupId, offset, forMs, isFetched, mayBeAhead } = first
   const total = doubts.reduce((sum, one) => sum + one.to - one.offset, 0)
   const records = `up to ${count(total, 'record')} of ${listed(doubts.map(partitionKey))}`
-  const received = doubts.every((one) => one.isFetched) ? 'has received' : 'may have received'
-  const summary = `Group ${groupId} ${received} ${records}, and has committed none of them for ${duration(forMs)}.`
+  const hasReceived = doubts.every((one) => one.isFetched)
+  const summary = hasReceived
+    ? `Group ${groupId} has received ${records}, and has committed none of them for ${duration(forMs)}.`
+    : `Group ${groupId} has left ${records} uncommitted for ${duration(forMs)}. The brokers do not know which of them it has fetched.`
+  const beganLater = hasReceived ? '' : ' or it began after these records,'
   const limit = handlerLimitOf(survey, groupId)
   const cause = limit ? `its handler hangs and has exceeded ${limit}` : 'its consumer has failed'
   const advice = hasLeft(survey, groupId)
     ? `Its last member left ${duration(survey.nowMs - survey.deserted.get(groupId)!.activeMs)} ago, but stayed connected. ` +
       `Either ${cause}, or it has unsubscribed on purpose: see its log.`
-    : 'Either its handler hangs or fails, or it does not commit on purpose: see its log.'
+    : `Either its handler hangs or fails,${beganLater} or it does not commit on purpose: see its log.`
   const skip = `If it hangs at offset ${offset} of ${partitionKey(first)}, stop the consumers, and "${skipCommand(survey, first)}" skips that record.`
   return {
     ...DOUBT,
