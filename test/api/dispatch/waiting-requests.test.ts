@@ -1,18 +1,24 @@
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { processMemory } from '../../../src/base/system/memory.ts'
+import { captureLog } from '../../coordinator/group/wire-members.ts'
 import { until } from '../../until.ts'
 import { batchOf, TestBroker, valuesOf } from '../harness.ts'
 
 const LARGE_BYTES = 120_000
 const FOREVER_MS = 3_600_000
-const config = { 'queued.max.request.bytes': '100000' }
+
+function startSmall(t: Test, profile: 'development' | 'production' = 'development') {
+  // The broker warns that this is below socket.request.max.bytes.
+  captureLog(t)
+  return TestBroker.start(t, { config: { 'queued.max.request.bytes': '100000' }, profile })
+}
 
 t.test(
   'a group whose JoinGroup and SyncGroup requests exceed queued.max.request.bytes completes its rebalance',
   async (t) => {
-    const broker = await TestBroker.start(t, { config })
+    const broker = await startSmall(t)
     const groupId = 'large'
     await until(async () => (await broker.send(API_KEY.FIND_COORDINATOR, 0, { key: groupId })).errorCode === 0)
     const protocols = [{ name: 'range', metadata: Buffer.alloc(LARGE_BYTES, 'm') }]
@@ -43,7 +49,7 @@ t.test(
 
 for (const sender of ['a consumer', 'a client that could be a follower'])
   t.test(`the waiting Fetch of ${sender} takes no memory from other requests`, async (t) => {
-    const broker = await TestBroker.start(t, { config, profile: 'production' })
+    const broker = await startSmall(t, 'production')
     await broker.createTopic('orders')
     const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 << 20 }] }]
     const forgottenTopicsData = [{ topic: 'other', partitions: Array(LARGE_BYTES / 4).fill(0) }]
