@@ -15,6 +15,8 @@ const WORK = {
   /** A further thread starts when this much has found no free thread within LOAD_MS. */
   starting: 8 * 1024 * 1024,
 }
+/** For each byte of a batch that is stored as sent. */
+const WORK_OF_CHECK: Partial<Record<Codec, number>> = { [Codec.GZIP]: 4, [Codec.ZSTD]: 2 }
 /** A batch waits for no thread behind one that costs this many times as much. The event loop is quicker then. */
 const MUCH_COSTLIER = 8
 /** The batches of a request take turns, each with a round trip, so a further one must be this many times the least. */
@@ -55,7 +57,7 @@ function workOf({ sent, config }: SentRecords): number {
   const bytes = sent.at(-1)!.end - start
   const target = targetCodec(codec, config)
   if (bytes > MAX_JOB_BYTES) return 0
-  if (target === codec) return codec === Codec.GZIP ? 4 * bytes : 0
+  if (target === codec) return (WORK_OF_CHECK[codec] ?? 0) * bytes
   if (target === Codec.GZIP) return 16 * bytes
   if (codec !== Codec.NONE) return 4 * bytes
   return target === Codec.ZSTD ? 2 * bytes : bytes

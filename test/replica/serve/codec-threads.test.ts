@@ -11,6 +11,7 @@ import { defaultCodecThreads } from '../../../src/node/broker/codec-thread-count
 import { IDLE_MS, RETRY_MS } from '../../../src/replica/codec-threads/codec-threads.ts'
 import { answerJob, type ThreadJob } from '../../../src/replica/codec-threads/thread-check.ts'
 import { RequestWork, UnfinishedCheck } from '../../../src/replica/serve/large-appends.ts'
+import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { batch, World } from '../world.ts'
 
 const THREAD_MS = 7
@@ -88,17 +89,21 @@ t.test('a thread starts only under load, and no batch waits for its start', asyn
   t.equal(end(), 221)
 })
 
-t.test('with 0 threads, and for batches that are stored as sent without gzip, none starts', async (t) => {
+t.test('with 0 threads none starts, and for batches that are stored as sent only with gzip or zstd', async (t) => {
   const without = await world(0)
   await without.load()
-  const { w, threads } = await world()
-  w.createTopic('kept')
-  const noise = Array.from({ length: 30_000 }, (_, at) => (at * 7919).toString(36)).join()
-  for (const codec of [Codec.NONE, Codec.SNAPPY, Codec.LZ4, Codec.ZSTD]) {
-    const records = batch([noise], { codec })
-    for (let count = 0; count < 30; count++) await w.produce(Buffer.from(records), { topic: 'kept' })
+  t.same(without.threads, [])
+  const noise = new SeededRandom(1).bytes(150_000).toString('base64')
+  const threadsFor = async (codec: Codec, value: string, count: number) => {
+    const { w, threads } = await world()
+    w.createTopic('kept')
+    const records = batch([value], { codec })
+    for (let sent = 0; sent < count; sent++) await w.produce(Buffer.from(records), { topic: 'kept' })
+    return threads.length
   }
-  t.same([without.threads, threads], [[], []])
+  for (const codec of [Codec.NONE, Codec.SNAPPY, Codec.LZ4]) t.equal(await threadsFor(codec, noise, 50), 0)
+  for (const codec of [Codec.GZIP, Codec.ZSTD]) t.equal(await threadsFor(codec, noise, 50), 1)
+  t.equal(await threadsFor(Codec.ZSTD, noise.slice(0, 60_000), 200), 0, 'zstd below 64 KiB')
 })
 
 t.test('a small batch waits for a large one of its partition, and not for those of others', async (t) => {

@@ -23,6 +23,7 @@ const LOADS = [
   [Codec.NONE, 'gzip', 200],
   [Codec.GZIP, 'producer', 900],
   [Codec.GZIP, 'producer', 7000],
+  [Codec.ZSTD, 'producer', 7000],
   [Codec.NONE, 'zstd', 900],
   [Codec.NONE, 'lz4', 900],
   [Codec.ZSTD, 'snappy', 900],
