@@ -2,11 +2,10 @@
 import assert from 'node:assert/strict'
 import { API_KEY } from '../../dist/protocol/api/index.js'
 import { RESOURCE } from '../../dist/src/metadata/image.js'
-import { SeededRandom } from '../../dist/src/testing/seeded-random.js'
 import { apacheKafkaRelease } from '../../dist/test/soak/apache-kafka.js'
-import { ClusterClient } from '../../dist/test/soak/cluster-client.js'
-import { Nodes, ODRADEK } from '../../dist/test/soak/nodes.js'
+import { ODRADEK } from '../../dist/test/soak/nodes.js'
 import { run, scenario } from '../lib/runner.js'
+import { withNodes } from './with-nodes.js'
 
 const CONFIG = { 'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT' }
 /** Each key is set on a topic of the same name. */
@@ -38,20 +37,8 @@ scenario(
   'topics of Apache Kafka 3.9 accept a change of their configs, and a warning names each outdated one',
   async ({ note }) => {
     const program = apacheKafkaRelease('3.9.1', [])
-    const roles = [['broker', 'controller']]
-    const random = new SeededRandom(process.pid)
-    const nodes = await Nodes.start({ random, roles, config: CONFIG, program: () => program })
-    const client = new ClusterClient(nodes)
-    try {
-      await moveAndChange(nodes.node(1), client)
-    } catch (error) {
-      note(nodes.describe())
-      throw error
-    } finally {
-      await client.close()
-      nodes.end()
-    }
-    nodes.remove()
+    const options = { roles: [['broker', 'controller']], config: CONFIG, program: () => program }
+    await withNodes(options, note, (nodes, client) => moveAndChange(nodes.node(1), client))
   },
   { deadlineMs: 600_000 },
 )

@@ -1,11 +1,9 @@
 // Partitions without traffic, in a cluster of one Odradek broker and one Apache Kafka broker that follow each other.
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { SeededRandom } from '../../dist/src/testing/seeded-random.js'
 import { programsOf } from '../../dist/test/soak/apache-kafka.js'
-import { ClusterClient } from '../../dist/test/soak/cluster-client.js'
-import { Nodes } from '../../dist/test/soak/nodes.js'
 import { eventually, run, scenario } from '../lib/runner.js'
+import { withNodes } from './with-nodes.js'
 
 const [ODRADEK, APACHE] = [1, 2]
 const ROLES = [['broker'], ['broker', 'controller']]
@@ -55,21 +53,7 @@ async function stayQuiet(nodes, client) {
 
 scenario(
   'a quiet topic keeps its ISR and replicates its next records, under a leader of each program',
-  async ({ note }) => {
-    const random = new SeededRandom(process.pid)
-    const nodes = await Nodes.start({ random, roles: ROLES, config: CONFIG, program: programsOf([APACHE]) })
-    const client = new ClusterClient(nodes)
-    try {
-      await stayQuiet(nodes, client)
-    } catch (error) {
-      note(nodes.describe())
-      throw error
-    } finally {
-      await client.close()
-      nodes.end()
-    }
-    nodes.remove()
-  },
+  ({ note }) => withNodes({ roles: ROLES, config: CONFIG, program: programsOf([APACHE]) }, note, stayQuiet),
   { deadlineMs: 300_000 },
 )
 

@@ -1,9 +1,8 @@
 // Tests transactions in a cluster of one Odradek broker and one Apache Kafka broker. The client is Transactions.java.
-import { SeededRandom } from '../../dist/src/testing/seeded-random.js'
 import { programsOf } from '../../dist/test/soak/apache-kafka.js'
-import { Nodes } from '../../dist/test/soak/nodes.js'
 import { run, scenario } from '../lib/runner.js'
 import { java } from './node.js'
+import { withNodes } from './with-nodes.js'
 
 const CONFIG = {
   'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
@@ -26,19 +25,10 @@ const ROLES = {
 for (const [controller, roles] of Object.entries(ROLES)) {
   scenario(
     `transactions with brokers of both programs; the controller is ${controller}`,
-    async ({ note }) => {
-      const random = new SeededRandom(process.pid)
-      const nodes = await Nodes.start({ random, roles, config: CONFIG, program: programsOf([APACHE]) })
-      try {
-        note((await java('Transactions', nodes.bootstrap.join())).trim())
-      } catch (error) {
-        note(nodes.describe())
-        throw error
-      } finally {
-        nodes.end()
-      }
-      nodes.remove()
-    },
+    ({ note }) =>
+      withNodes({ roles, config: CONFIG, program: programsOf([APACHE]) }, note, async ({ bootstrap }) =>
+        note((await java('Transactions', bootstrap.join())).trim()),
+      ),
     { deadlineMs: 180_000 },
   )
 }
