@@ -9,10 +9,10 @@ import { FIXTURE_CHECKS } from './fixture-checks.mjs'
 const page = readFileSync(new URL('../../docs/testing.md', import.meta.url), 'utf8').split(
   '\n## From other languages',
 )[0]
-/** The code blocks of the page that begin with a file name, by that name. */
-const recipes = new Map(
-  [...page.matchAll(/```[jt]s\n(\/\/ ([\w.-]+\.[mc]?[jt]s)\b[\s\S]*?)```/g)].map((m) => [m[2], m[1]]),
-)
+/** The code blocks of the page that begin with a file name, by that name. A second block of a name is `NAME#2`. */
+const recipes = new Map()
+for (const [, code, name] of page.matchAll(/```[jt]s\n(\/\/ ([\w.-]+\.[mc]?[jt]s)\b[\s\S]*?)```/g))
+  recipes.set(recipes.has(name) ? `${name}#2` : name, code)
 const unused = new Set(recipes.keys())
 // The suites in JavaScript run the same service.
 const { transpile, ModuleKind, ScriptTarget } = createRequire(resolve('package.json'))('typescript')
@@ -30,7 +30,10 @@ const [RUN_ON_9092, RUN_PLAYWRIGHT, RUN_SHARED] = commands
 const OWN_NETWORK = ['unshare', '--map-root-user', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', '-']
 
 const VITEST = [resolve('node_modules/vitest/vitest.mjs'), 'run']
-const TSC = resolve('node_modules/typescript/bin/tsc')
+const TSC = [
+  resolve('node_modules/typescript/bin/tsc'),
+  ...'--noEmit --strict --skipLibCheck --module preserve --target es2022 --types node'.split(' '),
+]
 const TYPED = [...recipes.keys()].filter((name) => name.endsWith('.ts'))
 const MOCHA = [resolve('node_modules/mocha/bin/mocha.js')]
 const JESTS = { 29: resolve('jest-29/node_modules/jest/bin/jest.js'), 30: resolve('node_modules/jest/bin/jest.js') }
@@ -41,11 +44,9 @@ const JESTS = { 29: resolve('jest-29/node_modules/jest/bin/jest.js'), 30: resolv
  */
 const CHECKS = [
   ['Vitest: a running application', ['billing.test.ts', 'billing.ts'], [...VITEST, 'billing']],
-  [
-    'TypeScript: the recipes pass tsc --strict',
-    [...TYPED, 'applications/shop.ts'],
-    [TSC, ...'--noEmit --strict --skipLibCheck --module preserve --target es2022 --types node'.split(' '), ...TYPED],
-  ],
+  ['TypeScript: the recipes pass tsc --strict', [...TYPED, 'applications/shop.ts'], [...TSC, ...TYPED]],
+  ['Confluent: a running application', ['billing.test.ts', 'billing.ts#2'], [...VITEST, 'billing']],
+  ['Confluent: the recipe passes tsc --strict', ['billing.test.ts', 'billing.ts#2'], [...TSC, 'billing.test.ts']],
   [
     'Vitest: an existing application',
     ['shop.test.ts', 'applications/shop.ts', 'applications/shop.cjs', 'applications/mailer.py'],
@@ -89,7 +90,9 @@ const EXAMPLE_CHECKS = [
 
 const ROUNDS = Number(process.env.ROUNDS ?? 1)
 const wanted = process.argv.slice(2)
-const isLeftOut = (name) => process.env.EXCEPT && new RegExp(process.env.EXCEPT).test(name)
+const isLeftOut = (name) =>
+  (name.startsWith('Confluent') && !wanted.includes('Confluent')) ||
+  (process.env.EXCEPT && new RegExp(process.env.EXCEPT).test(name))
 const isWanted = (name) => !isLeftOut(name) && (wanted.length === 0 || wanted.some((part) => name.includes(part)))
 const results = []
 
@@ -119,7 +122,7 @@ for (const [index, [name, files, args, wrapper]] of CHECKS.entries()) {
   if (files.length === 0) cpSync(new URL('suite', import.meta.url), cwd, { recursive: true })
   for (const file of files) {
     if (file.includes('/')) cpSync(new URL(file, import.meta.url), join(cwd, basename(file)))
-    else writeFileSync(join(cwd, file), recipes.get(file) ?? `throw new Error('no recipe ${file}')`)
+    else writeFileSync(join(cwd, file.split('#')[0]), recipes.get(file) ?? `throw new Error('no recipe ${file}')`)
   }
   for (let round = 0; round < ROUNDS; round++) run(name, args, cwd, wrapper)
 }

@@ -2,13 +2,14 @@
 # Runs the packed package in an empty project under Vitest, Jest 29 and 30, Mocha, node:test, tap and Playwright: the
 # recipes of docs/testing.md, the fixtures, a broker with every option under fake timers, and examples/orders.
 # Arguments choose the checks by a part of their name, and EXCEPT=PATTERN leaves some out.
+# The recipe for Confluent's client runs only with the argument `Confluent`. It needs micromamba and a C++ compiler.
 # ROUNDS=20 runs each recipe 20 times.
 # RELEASE=717165b takes the recipes, the example and the checks of that commit, and runs them on this build.
 # Without arguments and RELEASE it also runs one recipe of the last release, and the fixtures under Vitest 5 on Node 24.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 source "$here/../lib/checks.sh"
-last_release=56033c7 newest_vitest=5.1.2
+last_release=56033c7 newest_vitest=5.1.2 confluent=1.11.1
 project=$(mktemp -d)
 trap 'rm -rf "$project"' EXIT
 export npm_config_audit=false npm_config_fund=false npm_config_loglevel=error npm_config_update_notifier=false
@@ -21,6 +22,11 @@ export FAKE_S3=$here/../../dist/test/base/system/object-stores/fake-s3.js
 cd "$project"
 cp "$here/package.json" .
 npm install ./odradek-*.tgz
+if [[ " $* " == *" Confluent "* ]]; then
+  has_conda || { skip "the recipe for Confluent's client" "$without_conda" && exit; }
+  npm install "@confluentinc/kafka-javascript@$confluent"
+  "$here/compile-confluent.sh"
+fi
 # Jest 29 is that of another suite. Jest 29 and 30 load each other's packages when they share node_modules.
 (cd "$here/../registry" && source ../lib/install.sh)
 ln -s "$here/../registry" jest-29
