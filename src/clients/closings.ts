@@ -33,8 +33,8 @@ interface Circumstances {
   readonly isReading: boolean
 }
 
-/** These libraries keep a connection when it is idle, and when a request times out. */
-const NEVER_CLOSE: readonly (Library | undefined)[] = ['kafkajs', 'Platformatic']
+/** These libraries keep a connection when it is idle, and when a request times out. Platformatic 2 does not. */
+const NEVER_CLOSE: readonly (Library | undefined)[] = ['kafkajs']
 /** Between kafka-go's heartbeat interval of 3 s and its timeout of 5 s. */
 const KAFKA_GO_TIMEOUT_MS = 4500
 /** No connection counts as idle sooner. librdkafka closes one up to 2 s before its limit. */

@@ -92,7 +92,8 @@ const SIGNATURES: readonly Signature[] = [
     firstMetadata: [0],
     isOwn: ({ clientId }) => /^kafka-python-2\.\d+\.\d+$/.test(clientId ?? ''),
   },
-  { library: 'Platformatic', versions: FLEXIBLE, asksOnce: true },
+  // Version 2 also sends ApiVersions v1, which has no name, before each login.
+  { library: 'Platformatic', versions: { ...FLEXIBLE, [API_VERSIONS]: [1] }, asksOnce: true },
   // From 1.21 on it names itself on every connection.
   { library: 'franz-go', versions: FLEXIBLE, asksOnce: true },
   {

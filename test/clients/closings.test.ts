@@ -148,6 +148,22 @@ t.test('kafkajs has gone with its connection, whatever stays open', async (t) =>
   t.ok(member.hasGone())
 })
 
+t.test('Platformatic lives if it has closed an idle connection, or one whose request has timed out', async (t) => {
+  const clients = new Clients()
+  const idle = clients.open('platformatic-kafka JOIN_GROUP/9 HEARTBEAT/4')
+  clients.nowMs += 5000
+  idle.close()
+  t.notOk(idle.hasGone(false))
+
+  const timedOut = clients.open('platformatic-kafka HEARTBEAT/4 HEARTBEAT/4')
+  const fetcher = clients.open('FETCH/17')
+  clients.nowMs += 30_000
+  timedOut.close()
+  t.notOk(timedOut.hasGone())
+  fetcher.close()
+  t.ok(timedOut.hasGone())
+})
+
 t.test('kafka-go has gone unless it has a reason to begin a new generation', async (t) => {
   const hasGoneAfter = (act: (member: ReturnType<Clients['open']>, clients: Clients) => unknown) => {
     const clients = new Clients()

@@ -10,6 +10,7 @@ t.test('a connection shows its library by a name, or by the versions of its requ
     ['sarama FETCH/11', 'Sarama'],
     ['kafka-python', 'kafka-python'],
     ['platformatic-kafka', 'Platformatic'],
+    ['API_VERSIONS/1 JOIN_GROUP/9 SYNC_GROUP/5 HEARTBEAT/4', 'Platformatic'],
     ['API_VERSIONS/2 METADATA/6 JOIN_GROUP/5 SYNC_GROUP/3 HEARTBEAT/3', 'kafkajs'],
     ['API_VERSIONS/2 METADATA/5 JOIN_GROUP/2 SYNC_GROUP/1 FETCH/7 HEARTBEAT/1', 'kafkajs'],
     ['API_VERSIONS/2 METADATA/5 JOIN_GROUP/4 SYNC_GROUP/1 FETCH/11 HEARTBEAT/1', 'kafkajs'],
@@ -26,6 +27,8 @@ t.test('a doubtful connection has no library, whatever its client id', async (t)
   for (const requests of [
     'home-made METADATA/6',
     'API_VERSIONS/0',
+    'API_VERSIONS/1',
+    'API_VERSIONS/1 METADATA/6',
     'API_VERSIONS/2',
     'API_VERSIONS/2 METADATA/7',
     'API_VERSIONS/0 JOIN_GROUP/5 HEARTBEAT/3',
