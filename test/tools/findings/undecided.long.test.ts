@@ -45,10 +45,7 @@ t.test('doctor claims no fetches for a group that fetches under another client i
   })
   const { code, stdout } = await doctor(test.broker.bootstrapServers)
   t.equal(code, 0)
-  t.match(
-    stdout,
-    /billing has left up to 100 records of orders-0 uncommitted .* do not know .* began after these records/,
-  )
+  t.match(stdout, /billing has left up to 100 records of orders-0 uncommitted .* began after these records/)
   t.notMatch(stdout, /received|--to-offset/)
 })
 

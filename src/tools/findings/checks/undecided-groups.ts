@@ -103,7 +103,7 @@ function describe(survey: Survey, doubts: readonly Doubt[], isMoving: boolean): 
   const hasReceived = doubts.every((one) => one.isFetched)
   const summary = hasReceived
     ? `Group ${groupId} has received ${records}, and has committed none of them for ${duration(forMs)}.`
-    : `Group ${groupId} has left ${records} uncommitted for ${duration(forMs)}. The brokers do not know which of them it has fetched.`
+    : `Group ${groupId} has left ${records} uncommitted for ${duration(forMs)}.`
   const beganLater = hasReceived ? '' : ' or it began after these records,'
   const limit = handlerLimitOf(survey, groupId)
   const cause = limit ? `its handler hangs and has exceeded ${limit}` : 'its consumer has failed'
