@@ -16,7 +16,7 @@ const WORK = {
   starting: 8 * 1024 * 1024,
 }
 /** For each byte of a batch that is stored as sent. */
-const WORK_OF_CHECK: Partial<Record<Codec, number>> = { [Codec.GZIP]: 4, [Codec.ZSTD]: 2 }
+const WORK_OF_CHECK: Partial<Record<Codec, number>> = { [Codec.GZIP]: 4, [Codec.ZSTD]: 1 }
 /** A batch waits for no thread behind one that costs this many times as much. The event loop is quicker then. */
 const MUCH_COSTLIER = 8
 /** The batches of a request take turns, each with a round trip, so a further one must be this many times the least. */

@@ -101,9 +101,9 @@ t.test('with 0 threads none starts, and for batches that are stored as sent only
     for (let sent = 0; sent < count; sent++) await w.produce(Buffer.from(records), { topic: 'kept' })
     return threads.length
   }
-  for (const codec of [Codec.NONE, Codec.SNAPPY, Codec.LZ4]) t.equal(await threadsFor(codec, noise, 50), 0)
-  for (const codec of [Codec.GZIP, Codec.ZSTD]) t.equal(await threadsFor(codec, noise, 50), 1)
-  t.equal(await threadsFor(Codec.ZSTD, noise.slice(0, 60_000), 200), 0, 'zstd below 64 KiB')
+  for (const codec of [Codec.NONE, Codec.SNAPPY, Codec.LZ4]) t.equal(await threadsFor(codec, noise, 60), 0)
+  for (const codec of [Codec.GZIP, Codec.ZSTD]) t.equal(await threadsFor(codec, noise, 60), 1)
+  t.equal(await threadsFor(Codec.ZSTD, noise.slice(0, 160_000), 100), 0, 'zstd below 128 KiB')
 })
 
 t.test('a small batch waits for a large one of its partition, and not for those of others', async (t) => {
