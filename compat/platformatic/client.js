@@ -1,7 +1,7 @@
 // @platformatic/kafka takes its zstd codec from node:zlib, but node:zlib has no zstd in Node 20. If the codec is
 // missing, this file supplies one from a WebAssembly package, so that all codecs are tested with every version of Node.
 import { randomBytes } from 'node:crypto'
-import { Admin, Consumer, compressionsAlgorithms, Producer, stringDeserializers } from '#kafka'
+import { Admin, Consumer, compressionsAlgorithms, Producer, stringDeserializers } from '@platformatic/kafka'
 
 if (!compressionsAlgorithms.zstd.available) {
   const { compress, decompress, init } = await import('@bokuweb/zstd-wasm')
@@ -19,7 +19,7 @@ export const codecs = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 
 const settings = (bootstrap) => ({
   clientId: 'compat-platformatic',
-  bootstrapBrokers: [bootstrap],
+  bootstrapBrokers: bootstrap.split(','),
   retries: 20,
   retryDelay: 100,
   connectTimeout: 5000,

@@ -3,11 +3,6 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 . ../lib/install.sh
-. ../lib/checks.sh
 node scenarios.js "$@"
-if has_conda; then
-  conda node-24 nodejs=24
-  "$tools/node-24/bin/node" --conditions version-2 scenarios.js "$@"
-else
-  skip 'version 2, which needs Node.js 22.22' "$without_conda"
-fi
+. version-2.sh
+[ -z "${NODE_24:-}" ] || "$NODE_24" --import ./version-2.js scenarios.js "$@"

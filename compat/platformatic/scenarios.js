@@ -3,6 +3,7 @@ import { commonScenarios, numbered, sharedEvenly, values } from '../lib/node-sce
 import { eventually, run, scenario } from '../lib/runner.js'
 import { connectAdmin, consume, produce, withAdmin } from './client.js'
 import * as operations from './operations.js'
+import './warnings.js'
 
 const { createTopic, endOffset, errorNames, listOffset, member } = operations
 

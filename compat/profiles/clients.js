@@ -32,6 +32,11 @@ const OLD_JAVA = ['java', ...SHORT_LIVED_JVM, '-cp', [old('jars/*'), old('classe
 const OLD_PYTHON = ['env', `PYTHONPATH=${old('kafka-python-2.0.2')}`, ...PYTHON]
 const GO = [path('target/members')]
 
+/** Makes a program for Node run with version 2 of Platformatic. See ../platformatic/version-2.sh. */
+export const withPlatformatic2 = ([, ...args]) =>
+  process.env.NODE_24 && [process.env.NODE_24, '--import', path('../platformatic/version-2.js'), ...args]
+const PLATFORMATIC_2 = withPlatformatic2(NODE)
+
 const BASIC = ['plain', 'slow']
 const GROUP = [...BASIC, 'commits', 'holds', 'watches']
 
@@ -42,6 +47,10 @@ export const CLIENTS = {
   'kafkajs/1.12': client(NODE, 'classic', GROUP),
   platformatic: client(NODE, 'classic', [...GROUP, 'once']),
   'platformatic/consumer': client(NODE, 'consumer', GROUP),
+  ...(PLATFORMATIC_2 && {
+    'platformatic-2': client(PLATFORMATIC_2, 'classic', [...GROUP, 'once', 'idle']),
+    'platformatic-2/consumer': client(PLATFORMATIC_2, 'consumer', GROUP),
+  }),
   kcat: client(NODE, 'classic', ['plain', 'watches']),
   odradek: client(NODE, 'classic', ['plain']),
   java: client(JAVA, 'classic', [...GROUP, 'idle', 'once', 'asks']),

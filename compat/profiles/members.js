@@ -36,9 +36,10 @@ async function platformatic({ protocol, bootstrap, name, mode, say, handle }) {
     clientId: 'member',
     bootstrapBrokers: [bootstrap],
     groupId: name,
-    // It never retries a connection that has timed out, by default after 5 s.
+    // Version 1 never retries a connection that has timed out, by default after 5 s.
     connectTimeout: LONG_MS,
     ...(mode === 'once' && { requestTimeout: 2 * LONG_MS }),
+    ...(mode === 'idle' && { connectionsMaxIdle: 5000, heartbeatInterval: 10_000 }),
     // At its default of 60 s, the client gives up a join before the session of a dead member has ended.
     ...(protocol === 'consumer' ? { groupProtocol: protocol } : { sessionTimeout: 25_000 }),
   })
@@ -83,7 +84,7 @@ for await (const line of createInterface(process.stdin)) {
     say('read', String(value))
     if (mode === 'slow') await sleep(5000)
   }
-  const run = { kafkajs, platformatic, kcat, odradek }[library]
+  const run = { kafkajs, platformatic, 'platformatic-2': platformatic, kcat, odradek }[library]
   run({ protocol, bootstrap, name, mode, say, handle }).catch((error) => say('error', error.type ?? error.message))
 }
 process.exit()

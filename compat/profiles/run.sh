@@ -8,6 +8,7 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 source ../lib/clients.sh
+source ../platformatic/version-2.sh
 [[ " $* " != *" apache "* ]] || (cd ../apache && download_jars target/jars)
 ../lib/old-clients/install.sh
 javac -cp '../groups/target/streams-jars/*' -d target/classes Members.java

@@ -50,7 +50,7 @@ export const SCENARIOS = [
     config: { 'odradek.breakpoints': 'on' },
     // These have timers of their own, which docs/groups.md lists.
     clients: ({ client, protocol }) =>
-      client !== 'confluent' && !client.startsWith('platformatic') && protocol !== 'share',
+      !['confluent', 'platformatic', 'platformatic/consumer'].includes(client) && protocol !== 'share',
     // Sarama's own timeout of its open Fetch closes that connection. It reports either, and goes on.
     harmless: /^kafka: error while consuming .* (i\/o timeout|broker not connected)$/,
     async play(group, stage) {
@@ -299,7 +299,7 @@ export const SCENARIOS = [
   {
     name: 'an added partition is read by a member that looks for it',
     mode: 'watches',
-    clients: ({ client }) => client !== 'platformatic',
+    clients: ({ client }) => !['platformatic', 'platformatic-2'].includes(client),
     async play(group) {
       await group.createTopic(1)
       group.start('watches')

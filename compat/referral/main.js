@@ -11,11 +11,13 @@ import { SeededRandom } from '../../dist/src/testing/seeded-random.js'
 import { run } from '../../dist/test/node/broker-process.js'
 import { freePortRow } from '../../dist/test/ports.js'
 import { Nodes, separate } from '../../dist/test/soak/nodes.js'
-import { PROGRAMS } from '../journal/application.js'
+import { PROGRAMS as OF_JOURNAL } from '../journal/application.js'
 import { Link } from '../lib/link.js'
 import { eventually } from '../lib/runner.js'
-import { Host } from '../profiles/clients.js'
+import { Host, withPlatformatic2 } from '../profiles/clients.js'
 
+const PLATFORMATIC_2 = withPlatformatic2(OF_JOURNAL.platformatic)
+const PROGRAMS = { ...OF_JOURNAL, ...(PLATFORMATIC_2 && { 'platformatic-2': PLATFORMATIC_2 }) }
 const BROKER_RESOURCE = 4
 const FEED_MS = 500
 const WITHIN_MS = 90_000
@@ -146,7 +148,7 @@ async function play(state, libraries) {
     return libraries.map((library) => {
       const { said } = own
         .get(PROGRAMS[library])
-        .start(library, nodes.bootstrap.join(), `${library}-${age}`, '- in out')
+        .start(library.replace(/-2$/, ''), nodes.bootstrap.join(), `${library}-${age}`, '- in out')
       return { library, age, said }
     })
   }

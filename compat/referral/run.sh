@@ -6,4 +6,5 @@ set -euo pipefail
 cd "$(dirname "$0")"
 source ../lib/lock.sh
 locked ../journal ../journal/install.sh
+source ../platformatic/version-2.sh
 node main.js "$@"
