@@ -37,6 +37,8 @@ interface Circumstances {
 const NEVER_CLOSE: readonly (Library | undefined)[] = ['kafkajs']
 /** Between kafka-go's heartbeat interval of 3 s and its timeout of 5 s. */
 const KAFKA_GO_TIMEOUT_MS = 4500
+/** Between Platformatic's heartbeat intervals of 3 s and 5 s, and its request timeout of 30 s. */
+const PLATFORMATIC_TIMEOUT_MS = 8000
 /** No connection counts as idle sooner. librdkafka closes one up to 2 s before its limit. */
 const MIN_IDLE_MS = 2500
 /** The end of a process closes its connections at once, but a proxy or a busy machine spreads that out. */
@@ -57,6 +59,8 @@ export function isEndOfProcess(
   const { closing, hasOthers, isReading } = circumstances
   if (NEVER_CLOSE.includes(library)) return true
   if (library === 'kafka-go') return !mayHaveEndedGeneration(talk)
+  // Version 2 closes only a connection that is idle, or whose request has timed out.
+  if (library === 'Platformatic' && !mayHaveIdled(talk) && longestSilenceMs(talk) < PLATFORMATIC_TIMEOUT_MS) return true
   if (library === undefined && talk.mustRejoin) return false
   // The others close one connection at a time, except for those that are idle. A process takes all of its own with it,
   // but what stays open may be of another process.
@@ -66,6 +70,7 @@ export function isEndOfProcess(
 }
 
 const silenceMs = ({ lastActiveMs, endMs }: Conversation): number => endMs - lastActiveMs
+const longestSilenceMs = (talk: Conversation): number => Math.max(silenceMs(talk), talk.lastGapMs)
 
 /** A connection that has lasted from one heartbeat to the next is never idle for long enough. */
 const mayHaveIdled = (talk: Conversation): boolean => talk.heartbeats < 2 && silenceMs(talk) > MIN_IDLE_MS
@@ -75,6 +80,4 @@ const mayHaveIdled = (talk: Conversation): boolean => talk.heartbeats < 2 && sil
  * timeout. A broker that stood still reads the request that timed out just before the end of the connection.
  */
 const mayHaveEndedGeneration = (talk: Conversation): boolean =>
-  talk.mustRejoin ||
-  talk.lastApiKey === API_KEY.METADATA ||
-  Math.max(silenceMs(talk), talk.lastGapMs) >= KAFKA_GO_TIMEOUT_MS
+  talk.mustRejoin || talk.lastApiKey === API_KEY.METADATA || longestSilenceMs(talk) >= KAFKA_GO_TIMEOUT_MS

@@ -164,6 +164,15 @@ t.test('Platformatic lives if it has closed an idle connection, or one whose req
   t.ok(timedOut.hasGone())
 })
 
+t.test('a Platformatic member that does not fetch has gone, also beside a process with its client id', async (t) => {
+  const clients = new Clients()
+  clients.open('platformatic-kafka FETCH/17')
+  const standby = clients.open('platformatic-kafka JOIN_GROUP/9 HEARTBEAT/4 HEARTBEAT/4')
+  clients.nowMs += 5000
+  standby.close()
+  t.ok(standby.hasGone(false))
+})
+
 t.test('kafka-go has gone unless it has a reason to begin a new generation', async (t) => {
   const hasGoneAfter = (act: (member: ReturnType<Clients['open']>, clients: Clients) => unknown) => {
     const clients = new Clients()
