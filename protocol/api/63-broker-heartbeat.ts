@@ -41,7 +41,7 @@ export const BrokerHeartbeatRequest = message(
       lastEpoch: int32,
       endOffset: int53,
       damagedOffsets: int53,
-      // Where the few epochs before `lastEpoch` end.
+      // Where the few epochs before `lastEpoch` end. The epoch -1 stands for all that are not listed.
       earlierEpochs: array({ epoch: int32, endOffset: int53 }).tag(10_000, 0),
     }).tag(10_000, 0),
     // Odradek's own field, from which the controller decides whether a broker steps back.

@@ -33,6 +33,26 @@ export interface Choice {
 
 const lastLeaderOf = ({ isr, lastKnownElr }: PartitionImage): number | undefined => isr[0] ?? lastKnownElr[0]
 
+/** Returns whether a log is known to have records that another log of a newer epoch lacks. */
+function divergesFrom(older: LogEnd, newer: LogEnd): boolean {
+  if (older.lastEpoch < 0 || older.lastEpoch >= newer.lastEpoch) return false
+  const common = newer.earlierEpochs.findLast(({ epoch }) => epoch <= older.lastEpoch)
+  if (common === undefined) return false
+  return common.endOffset < older.endOffset || (common.epoch >= 0 && common.epoch < older.lastEpoch)
+}
+
+/**
+ * Returns whether the end of a log was never committed, although its epoch is newer than that of the last leader's log.
+ * A leader can commit older records without writing any. It may also run on an earlier copy of its disk, so a second
+ * replica must agree with it.
+ */
+function isOverruled(partition: PartitionImage, ends: ReadonlyMap<number, LogEnd>, end: LogEnd): boolean {
+  // The partition has lost its leader with its present epoch.
+  if (end.lastEpoch >= partition.leaderEpoch - 1) return false
+  const against = [...ends].flatMap(([id, other]) => (divergesFrom(other, end) ? id : []))
+  return against.length >= 2 && against.some((id) => id === lastLeaderOf(partition))
+}
+
 /**
  * Orders replicas by their logs, the most complete first. The epoch counts before the length, because a longer log of an
  * older epoch ends in records that a later leader has replaced.
@@ -44,9 +64,14 @@ export function byCompleteness(partition: PartitionImage, ends: ReadonlyMap<numb
   const isKnown = (epoch: number) => epoch >= 0 && epoch <= partition.leaderEpoch
   const newest = Math.max(-1, ...[...ends.values()].map(({ lastEpoch }) => lastEpoch).filter(isKnown))
   const epochOf = ({ lastEpoch }: LogEnd) => (isKnown(lastEpoch) ? lastEpoch : newest)
+  const rankOf = (end: LogEnd) => Number(isOverruled(partition, ends, end))
   const compare = (one: number, other: number) => {
     const [a, b] = [ends.get(one)!, ends.get(other)!]
-    const byLog = epochOf(b) - epochOf(a) || b.endOffset - a.endOffset || a.damagedOffsets - b.damagedOffsets
+    const byLog =
+      rankOf(a) - rankOf(b) ||
+      epochOf(b) - epochOf(a) ||
+      b.endOffset - a.endOffset ||
+      a.damagedOffsets - b.damagedOffsets
     return byLog || Number(other === last) - Number(one === last)
   }
   return partition.replicas.filter((id) => ends.has(id)).sort(compare)

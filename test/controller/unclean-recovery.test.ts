@@ -47,6 +47,31 @@ t.test('logs are compared by last epoch, length and damage, and the last leader 
   t.equal(leaderOf({}, { lastEpoch: -1, endOffset: 20 }, {}), 2, 'retention has emptied the longest log')
 })
 
+t.test('a newer epoch loses if the last leader and another replica have other records in its place', async (t) => {
+  const leaderOf = (...ends: Partial<LogEnd>[]) => {
+    const { report, leaderAt } = recovering()
+    for (const [index, end] of ends.entries()) report(index + 1, end)
+    return leaderAt(0)
+  }
+  const older = { lastEpoch: 2, endOffset: 14 }
+  const newer = (epoch: number, endOffset: number, lastEpoch = 3) => ({
+    lastEpoch,
+    endOffset: 30,
+    earlierEpochs: [{ epoch, endOffset }],
+  })
+  t.equal(leaderOf(older, newer(2, 13), older), 1)
+  t.equal(leaderOf(older, newer(1, 20), older), 1, 'it lacks their epoch')
+  t.equal(leaderOf(older, newer(-1, 0), older), 1, 'it has no older records')
+  t.equal(leaderOf(older, newer(2, 13), { ...older, endOffset: 15 }), 3, 'the last leader has lost its end')
+
+  t.equal(leaderOf(older, newer(2, 14), older), 2, 'both have only lost their ends')
+  t.equal(leaderOf(older, newer(-1, 14), older), 2, 'it no longer has their offsets')
+  t.equal(leaderOf(older, { lastEpoch: 3 }, older), 2, 'its broker reports no earlier epochs')
+  t.equal(leaderOf(older, newer(2, 13, 4), older), 2, 'it has a record that the last leader has written')
+  t.equal(leaderOf(older, newer(2, 13), { ...older, endOffset: 13 }), 2, 'the last leader may run on an earlier copy')
+  t.equal(leaderOf({ lastEpoch: -1, endOffset: 0 }, newer(2, 13), older), 2, 'the last leader has an empty disk')
+})
+
 t.test('an election risks no records of a log that is a prefix of the elected one', async (t) => {
   for (const [lastEpoch, endOffset, mayHaveMore] of [
     [-1, 0, false],

@@ -153,6 +153,34 @@ for (const isReported of [true, false]) {
   )
 }
 
+for (const first of [[], VALUES])
+  t.test(
+    `records that a leader has committed without writing beat a newer epoch, from offset ${first.length}`,
+    async (t) => {
+      const c = await scenario(t, { controllers: 1, isChecked: false })
+      const leads = async (id: number) => {
+        await c.until(() => c.replica(id).isLeader, `broker ${id} leads`)
+      }
+      await write(c, first)
+      c.cut(2, BROKERS)
+      await write(c, ['d'], 1)
+      await c.until(() => c.replica(3).log.logEndOffset > first.length, 'broker 3 has the record')
+      await kill(c, [1])
+      await leads(2)
+      await write(c, ['x'], 1)
+      await kill(c, [2])
+      c.heal()
+      await leads(3)
+      await c.boot(1)
+      await c.until(
+        () => c.replica(3).highWatermark > first.length && c.partition().isr.length === 2,
+        'it is committed',
+      )
+      await kill(c, [1, 3])
+      t.strictSame(await bootAndRead(c), [...first, 'd'])
+    },
+  )
+
 t.test('an ordinary fail-over reports no loss', async (t) => {
   const c = await filled(t)
   await diverge(c)

@@ -23,9 +23,10 @@ export function logEndsOf(partitions: Iterable<Partition>): LogEnd[] {
       lastEpoch: log.epochOf(log.logEndOffset - 1),
       endOffset: log.logEndOffset,
       damagedOffsets: log.damage.ranges.reduce((sum, { start, end }) => sum + end - start, 0),
-      earlierEpochs: epochs
-        .slice(1)
-        .map(({ startOffset }, at) => ({ epoch: epochs[at]!.epoch, endOffset: startOffset })),
+      earlierEpochs: epochs.map(({ startOffset }, at) => ({
+        epoch: epochs[at - 1]?.epoch ?? -1,
+        endOffset: startOffset,
+      })),
     })
     if (ends.length === MAX_LOG_ENDS) break
   }
