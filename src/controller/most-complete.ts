@@ -33,11 +33,12 @@ export interface Choice {
 
 const lastLeaderOf = ({ isr, lastKnownElr }: PartitionImage): number | undefined => isr[0] ?? lastKnownElr[0]
 
-/** Returns whether a log is known to have records that another log of a newer epoch lacks. */
+/** Returns whether a log is known to have records in whose place a log of a newer epoch has unconfirmed ones. */
 function divergesFrom(older: LogEnd, newer: LogEnd): boolean {
   if (older.lastEpoch < 0 || older.lastEpoch >= newer.lastEpoch) return false
   const common = newer.earlierEpochs.findLast(({ epoch }) => epoch <= older.lastEpoch)
-  if (common === undefined) return false
+  // The newer log was committed beyond the place where the two part, so the older one is outdated.
+  if (common === undefined || newer.highWatermark > Math.min(common.endOffset, older.endOffset)) return false
   return common.endOffset < older.endOffset || (common.epoch >= 0 && common.epoch < older.lastEpoch)
 }
 
@@ -49,8 +50,9 @@ function divergesFrom(older: LogEnd, newer: LogEnd): boolean {
 function isOverruled(partition: PartitionImage, ends: ReadonlyMap<number, LogEnd>, end: LogEnd): boolean {
   // The partition has lost its leader with its present epoch.
   if (end.lastEpoch >= partition.leaderEpoch - 1) return false
-  const against = [...ends].flatMap(([id, other]) => (divergesFrom(other, end) ? id : []))
-  return against.length >= 2 && against.some((id) => id === lastLeaderOf(partition))
+  const last = ends.get(lastLeaderOf(partition) ?? -1)
+  if (last === undefined || !divergesFrom(last, end)) return false
+  return [...ends.values()].filter((one) => one.lastEpoch === last.lastEpoch && divergesFrom(one, end)).length >= 2
 }
 
 /**
@@ -62,9 +64,10 @@ export function byCompleteness(partition: PartitionImage, ends: ReadonlyMap<numb
   // A log that retention has emptied has no epoch. All offsets below its end were committed, so only its length counts.
   // The same goes for an epoch that no leader has had yet, which is damage.
   const isKnown = (epoch: number) => epoch >= 0 && epoch <= partition.leaderEpoch
-  const newest = Math.max(-1, ...[...ends.values()].map(({ lastEpoch }) => lastEpoch).filter(isKnown))
-  const epochOf = ({ lastEpoch }: LogEnd) => (isKnown(lastEpoch) ? lastEpoch : newest)
   const rankOf = (end: LogEnd) => Number(isOverruled(partition, ends, end))
+  const standing = [...ends.values()].filter((end) => rankOf(end) === 0)
+  const newest = Math.max(-1, ...standing.map(({ lastEpoch }) => lastEpoch).filter(isKnown))
+  const epochOf = ({ lastEpoch }: LogEnd) => (isKnown(lastEpoch) ? lastEpoch : newest)
   const compare = (one: number, other: number) => {
     const [a, b] = [ends.get(one)!, ends.get(other)!]
     const byLog =

@@ -8,17 +8,9 @@ import { storedTopicIds } from '../../src/quorum/damage/stored-topic-ids.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { valuesOf } from '../api/harness.ts'
 import { type ClusterSpec, type ScenarioCluster, scenario } from './cluster.ts'
+import { BROKERS, bootAndRead, kill, VALUES, write } from './crash-steps.ts'
 
 const SEGMENT = '/data/t-0/00000000000000000000.log'
-const VALUES = ['a', 'b', 'c']
-const BROKERS = [1, 2, 3]
-
-async function write(c: ScenarioCluster, values: readonly string[], acks = -1): Promise<void> {
-  for (const value of values) {
-    const { errorCode } = await c.outcome(c.produce(c.partition().leader, [value], { acks }))
-    if (errorCode !== ErrorCode.NONE) throw new Error(`cannot write ${value}: error ${errorCode}`)
-  }
-}
 
 async function filled(t: Test, spec: ClusterSpec = {}): Promise<ScenarioCluster> {
   const c = await scenario(t, { controllers: 1, isChecked: false, ...spec })
@@ -26,25 +18,10 @@ async function filled(t: Test, spec: ClusterSpec = {}): Promise<ScenarioCluster>
   return c
 }
 
-/** Kills brokers in turn, so that the last one is the last leader. */
-async function kill(c: ScenarioCluster, ids = [3, 2, 1]): Promise<void> {
-  for (const id of ids) {
-    c.node(id).kill('written')
-    await c.until(() => c.image.cluster.brokers.get(id)!.fenced, `broker ${id} is fenced`)
-  }
-}
-
 function cutTo(c: ScenarioCluster, id: number, records: number): void {
   const { disk } = c.node(id)
   const bytes = disk.readFile(SEGMENT)
   disk.replaceFile(SEGMENT, bytes.subarray(0, records * (12 + bytes.readInt32BE(8))), { sync: true })
-}
-
-async function bootAndRead(c: ScenarioCluster, ids = BROKERS) {
-  for (const id of ids) await c.boot(id)
-  await c.until(() => c.partition().leader >= 0, 'a leader', 5000)
-  await c.allInSync()
-  return c.read(c.partition().leader)
 }
 
 const setAside = (c: ScenarioCluster, id: number) => c.components(id).logs.environment.setAside.list()
@@ -152,34 +129,6 @@ for (const isReported of [true, false]) {
     },
   )
 }
-
-for (const first of [[], VALUES])
-  t.test(
-    `records that a leader has committed without writing beat a newer epoch, from offset ${first.length}`,
-    async (t) => {
-      const c = await scenario(t, { controllers: 1, isChecked: false })
-      const leads = async (id: number) => {
-        await c.until(() => c.replica(id).isLeader, `broker ${id} leads`)
-      }
-      await write(c, first)
-      c.cut(2, BROKERS)
-      await write(c, ['d'], 1)
-      await c.until(() => c.replica(3).log.logEndOffset > first.length, 'broker 3 has the record')
-      await kill(c, [1])
-      await leads(2)
-      await write(c, ['x'], 1)
-      await kill(c, [2])
-      c.heal()
-      await leads(3)
-      await c.boot(1)
-      await c.until(
-        () => c.replica(3).highWatermark > first.length && c.partition().isr.length === 2,
-        'it is committed',
-      )
-      await kill(c, [1, 3])
-      t.strictSame(await bootAndRead(c), [...first, 'd'])
-    },
-  )
 
 t.test('an ordinary fail-over reports no loss', async (t) => {
   const c = await filled(t)

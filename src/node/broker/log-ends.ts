@@ -22,6 +22,7 @@ export function logEndsOf(partitions: Iterable<Partition>): LogEnd[] {
       leaderEpoch,
       lastEpoch: log.epochOf(log.logEndOffset - 1),
       endOffset: log.logEndOffset,
+      highWatermark: log.highWatermark,
       damagedOffsets: log.damage.ranges.reduce((sum, { start, end }) => sum + end - start, 0),
       earlierEpochs: epochs.map(({ startOffset }, at) => ({
         epoch: epochs[at - 1]?.epoch ?? -1,
