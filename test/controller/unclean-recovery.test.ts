@@ -33,12 +33,14 @@ function recovering(
   }
 }
 
+/** Returns the broker that is elected when the brokers 1 to 3 report these logs. */
+function leaderOf(...ends: Partial<LogEnd>[]): number {
+  const { report, leaderAt } = recovering()
+  for (const [index, end] of ends.entries()) report(index + 1, end)
+  return leaderAt(0)
+}
+
 t.test('logs are compared by last epoch, length and damage, and the last leader wins a tie', async (t) => {
-  const leaderOf = (...ends: Partial<LogEnd>[]) => {
-    const { report, leaderAt } = recovering()
-    for (const [index, end] of ends.entries()) report(index + 1, end)
-    return leaderAt(0)
-  }
   t.equal(leaderOf({}, {}, {}), 1)
   t.equal(leaderOf({ lastEpoch: 1028, endOffset: 9 }, {}, {}), 2, 'a flipped bit in an epoch')
   t.equal(leaderOf({ damagedOffsets: 1 }, {}, {}), 2)
@@ -48,11 +50,6 @@ t.test('logs are compared by last epoch, length and damage, and the last leader 
 })
 
 t.test('a newer epoch loses if the last leader and another replica have other records in its place', async (t) => {
-  const leaderOf = (...ends: Partial<LogEnd>[]) => {
-    const { report, leaderAt } = recovering()
-    for (const [index, end] of ends.entries()) report(index + 1, end)
-    return leaderAt(0)
-  }
   const older = { lastEpoch: 2, endOffset: 14 }
   const newer = (epoch: number, endOffset: number, lastEpoch = 3) => ({
     lastEpoch,
