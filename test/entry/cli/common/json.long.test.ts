@@ -61,12 +61,11 @@ t.test('commands that list or describe print JSON', async (t) => {
   const transaction = await producer.transaction()
   t.match(await json('transactions describe billing'), [{ state: 'Empty', startTimeMs: null, durationMs: null }])
   await transaction.send({ topic: 'orders', messages: [{ value: 'one', partition: 1 }] })
-  t.match(await json('transactions list'), [
-    { transactionalId: 'billing', coordinatorId: 1, producerId: Number, state: 'Ongoing' },
-  ])
-  t.match(await json('transactions describe billing'), [
-    { producerId: Number, startTimeMs: Number, partitions: ['orders-1'] },
-  ])
+  const transactions = await json('transactions list')
+  const { producerId } = transactions[0]
+  t.type(producerId, 'number')
+  t.strictSame(transactions, [{ transactionalId: 'billing', coordinatorId: 1, producerId, state: 'Ongoing' }])
+  t.match(await json('transactions describe billing'), [{ producerId, startTimeMs: Number, partitions: ['orders-1'] }])
   t.strictSame(await json('transactions find-hanging --max-transaction-timeout 0'), [])
 
   const cluster = await json('cluster')
