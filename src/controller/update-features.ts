@@ -103,7 +103,7 @@ export const refusedKRaftVersion = (level: number, errorCode: ErrorCode): Respon
     FEATURE.KRAFT_VERSION,
     level,
     errorCode === ErrorCode.INVALID_UPDATE_VERSION
-      ? 'not all voters have reported to this leader that they support the level; retry in a few seconds'
+      ? 'not all voters have reported to this leader that they support the level; start any stopped voter, and retry in a few seconds'
       : 'the quorum has another leader',
     errorCode,
   )

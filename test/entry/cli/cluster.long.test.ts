@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
+import { until } from '../../until.ts'
 import { runCommand } from './command.ts'
 
 t.test('commands for clusters', async (t) => {
@@ -166,6 +167,8 @@ t.test('commands for clusters', async (t) => {
     await refused('9', /Broker 9 is not registered\./)
     const alive = await runCommand(['cluster', 'unregister', '--controller', '3', ...server])
     t.match(alive, { code: 1, stderr: /Controller 3 is alive/ })
+    // The upgrade needs a report from every voter, which a node sends one fetch timeout after its start.
+    await until(async () => (await runCommand(['features', 'set', 'kraft.version=1', ...server])).code === 0, 100)
     await cluster.node(3).stop()
     for (let shown = ''; !/\n3 .*fenced/.test(shown); shown = await odradek('cluster'));
     await refused(
@@ -176,7 +179,6 @@ t.test('commands for clusters', async (t) => {
     t.equal(await odradek('cluster', 'unregister', '3'), 'Broker 3 is unregistered.\n')
     const voter = await runCommand(['cluster', 'unregister', '--controller', '3', ...server])
     t.match(voter, { code: 1, stderr: /controller 3 is a voter: remove it from the quorum first/ })
-    await odradek('features', 'set', 'kraft.version=1')
     await odradek('quorum', 'remove-controller', '3')
     t.equal(await odradek('cluster', 'unregister', '--controller', '3'), 'Controller 3 is unregistered.\n')
     const again = await runCommand(['cluster', 'unregister', '--controller', '3', ...server])
