@@ -31,6 +31,8 @@ const VARIES = /\b\d\d:\d\d:\d\d\b|(?<= {2}cluster )[\w-]{22}/g
 const exports = []
 /** The commands that are still running. */
 const running = []
+/** For each node of the current block, a promise that it is ready. */
+const startingNodes = []
 /** What all terminals have shown. */
 let screens = ''
 
@@ -92,7 +94,7 @@ async function run(command, expected) {
   if (/^(git clone|npm run release)/.test(command)) return
   if (command.startsWith('npm test')) return ALL_EXAMPLES && type('cd CLONE && npm test -- test/docs.test.ts')
   if (command.startsWith('export ')) return exports.push(command)
-  if (STARTS_NODE.test(command)) return start(command, '')
+  if (STARTS_NODE.test(command)) return startingNodes.push(start(command, 'ready in'))
   if (STARTS_BROKER.test(command) || command.startsWith('npx odradek run')) await stopAll()
   if (STARTS_BROKER.test(command)) return start(command, `${expected ?? ''}ready in`)
   if (KEEPS_RUNNING.test(command)) return start(command, expected)
@@ -103,6 +105,7 @@ async function run(command, expected) {
 const BLOCKS = {
   async sh(text) {
     for (const command of linesOf(text.replaceAll('\\\n', ''))) await run(command)
+    await Promise.all(startingNodes.splice(0))
   },
   async console(text) {
     for (const [, command, expected] of text.matchAll(/^\$ (.*)\n((?:[^$].*\n)*)/gm)) await run(command, expected)
