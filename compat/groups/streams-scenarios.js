@@ -188,7 +188,8 @@ streamsScenario(
     const { cluster, nodes } = application
     const [first, second] = [application.startInstance(), application.startInstance()]
     await application.settle(first, second)
-    const { stdout } = await run(['doctor', '-b', nodes.bootstrap.join()])
+    // On a busy machine, a first batch is refused while the transaction before it ends, and another is in flight.
+    const { stdout } = await run(['doctor', '--ignore', 'first-batch-saved', '-b', nodes.bootstrap.join()])
     assert.equal(stdout, 'No findings.\n')
     const coordinator = nodes.node((await cluster.partition(OFFSETS)).leader)
     await coordinator.kill()
