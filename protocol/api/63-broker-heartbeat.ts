@@ -43,8 +43,8 @@ export const BrokerHeartbeatRequest = message(
       damagedOffsets: int53,
       // Where the few epochs before `lastEpoch` end. The epoch -1 stands for all that are not listed.
       earlierEpochs: array({ epoch: int32, endOffset: int53 }).tag(10_000, 0),
-      // After a crash this is the saved value, which lags.
-      highWatermark: int53.tag(10_001, 0),
+      // After a crash this is the saved value, which lags. Earlier releases do not report it.
+      highWatermark: int53.default(-1).tag(10_001, 0),
     }).tag(10_000, 0),
     // Odradek's own field, from which the controller decides whether a broker steps back.
     health: struct({

@@ -48,6 +48,8 @@ function divergesFrom(older: LogEnd, newer: LogEnd): boolean {
  * replica must agree with it.
  */
 function isOverruled(partition: PartitionImage, ends: ReadonlyMap<number, LogEnd>, end: LogEnd): boolean {
+  // Without its high watermark, a log that was committed long ago looks like one that never was.
+  if (end.highWatermark < 0) return false
   // The partition has lost its leader with its present epoch.
   if (end.lastEpoch >= partition.leaderEpoch - 1) return false
   const last = ends.get(lastLeaderOf(partition) ?? -1)

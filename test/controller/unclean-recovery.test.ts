@@ -64,6 +64,7 @@ t.test('a newer epoch loses if the last leader and another replica have other re
   t.equal(leaderOf(older, newer(2, 14), older), 2, 'both have only lost their ends')
   t.equal(leaderOf(older, newer(-1, 14), older), 2, 'it no longer has their offsets')
   t.equal(leaderOf(older, { ...newer(2, 13), highWatermark: 14 }, older), 2, 'its records are known to be committed')
+  t.equal(leaderOf(older, { ...newer(2, 13), highWatermark: -1 }, older), 2, 'its broker reports no high watermark')
   t.equal(leaderOf(older, { lastEpoch: 3 }, older), 2, 'its broker reports no earlier epochs')
   t.equal(leaderOf(older, newer(2, 13, 4), older), 2, 'it has a record that the last leader has written')
   t.equal(leaderOf(older, newer(2, 13), { ...older, endOffset: 13 }), 2, 'the last leader may run on an earlier copy')

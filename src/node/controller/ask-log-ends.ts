@@ -39,7 +39,7 @@ export async function askLogEnds(
       leaderEpoch: partition.leaderEpoch,
       lastEpoch: low,
       endOffset,
-      highWatermark: 0,
+      highWatermark: -1,
       damagedOffsets: 0,
       earlierEpochs: [],
     }))
