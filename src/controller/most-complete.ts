@@ -1,7 +1,7 @@
 import type { BrokerHeartbeatRequest } from '../../protocol/api/63-broker-heartbeat.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
 import { assert } from '../base/assert.ts'
-import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../metadata/image.ts'
+import { EPOCH_JUMP, isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../metadata/image.ts'
 import { withoutLostDirectories } from './assign-replicas.ts'
 import { isAcceptable, topicChange } from './leadership.ts'
 import { changePartition, lacksCleanReplica } from './partition-change.ts'
@@ -52,6 +52,8 @@ function isOverruled(partition: PartitionImage, ends: ReadonlyMap<number, LogEnd
   if (end.highWatermark < 0) return false
   // The partition has lost its leader with its present epoch.
   if (end.lastEpoch >= partition.leaderEpoch - 1) return false
+  // The survivor of a recovery only stands in for the last leader. Its metadata may lag, so half of the jump counts.
+  if (partition.leaderEpoch - end.lastEpoch > EPOCH_JUMP / 2) return false
   const last = ends.get(lastLeaderOf(partition) ?? -1)
   if (last === undefined || !divergesFrom(last, end)) return false
   return [...ends.values()].filter((one) => one.lastEpoch === last.lastEpoch && divergesFrom(one, end)).length >= 2
@@ -66,8 +68,8 @@ export function byCompleteness(partition: PartitionImage, ends: ReadonlyMap<numb
   // A log that retention has emptied has no epoch. All offsets below its end were committed, so only its length counts.
   // The same goes for an epoch that no leader has had yet, which is damage.
   const isKnown = (epoch: number) => epoch >= 0 && epoch <= partition.leaderEpoch
-  const rankOf = (end: LogEnd) => Number(isOverruled(partition, ends, end))
-  const standing = [...ends.values()].filter((end) => rankOf(end) === 0)
+  const standing = [...ends.values()].filter((end) => !isOverruled(partition, ends, end))
+  const rankOf = (end: LogEnd) => Number(!standing.includes(end))
   const newest = Math.max(-1, ...standing.map(({ lastEpoch }) => lastEpoch).filter(isKnown))
   const epochOf = ({ lastEpoch }: LogEnd) => (isKnown(lastEpoch) ? lastEpoch : newest)
   const compare = (one: number, other: number) => {

@@ -94,6 +94,9 @@ export interface TopicImage {
  */
 export const LEADER_RECOVERY = { RECOVERED: 0, RECOVERING: 1 } as const
 
+/** A recovery of the metadata skips this many epochs, which the lost voters may have handed out. */
+export const EPOCH_JUMP = 10_000
+
 /** Value of `leader` if a partition has no leader. */
 export const NO_LEADER = -1
 

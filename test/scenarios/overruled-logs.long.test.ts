@@ -116,7 +116,6 @@ t.test('a survivor with old metadata does not overrule a later leader', async (t
   for (const id of [1, 4]) c.node(id).kill('written')
   await c.until(() => c.replica(5).isLeader && c.hasController && c.partition().isr.length === 1, 'broker 5 leads')
   await write(c, ['d'])
-  await c.run(6000)
   c.heal()
   for (const id of [2, 3, 5]) c.node(id).kill('written')
   for (const id of [2, 3]) c.node(id).disk = new MemoryDisk({ wallMs: () => c.world.time.wallMs() })

@@ -3,9 +3,8 @@
 import type { DamageEvidence } from '../../../protocol/observations.ts'
 import { LONG_MAX } from '../../base/config.ts'
 import type { TopicConfig } from '../../log/topic-config.ts'
-import { type MetadataImage, RESOURCE } from '../../metadata/image.ts'
+import { EPOCH_JUMP, type MetadataImage, RESOURCE } from '../../metadata/image.ts'
 import { holdNoteOf } from '../../metadata/tiered-topics.ts'
-import { EPOCH_JUMP } from '../../quorum/damage/recover.ts'
 
 /** Compaction is put off instead of turned off, since `cleanup.policy` also decides which records are valid. */
 const KEEP_ALL = {

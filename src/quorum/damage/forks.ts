@@ -2,11 +2,11 @@
 // run leaves the snapshots of the other, and only their timestamps tell the two apart.
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
 import type { Disk } from '../../base/disk.ts'
+import { EPOCH_JUMP } from '../../metadata/image.ts'
 import { isBefore } from '../../raft/log-match.ts'
 import type { EpochEnd } from '../../raft/types.ts'
 import { decodeControls } from '../batches.ts'
 import { lastTimestampIn } from '../snapshot.ts'
-import { EPOCH_JUMP } from './recover.ts'
 import { newestSnapshot } from './salvage.ts'
 import { type Run, readPart, type Survey } from './survey.ts'
 

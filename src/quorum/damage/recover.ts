@@ -6,7 +6,13 @@ import { fileIn } from '../../base/file-in.ts'
 import type { LogEnvironment } from '../../log/shared/environment.ts'
 import { MetadataDelta } from '../../metadata/delta.ts'
 import { FEATURE } from '../../metadata/features.ts'
-import { LEADER_RECOVERY, type MetadataImage, NO_LEADER, type PartitionImage } from '../../metadata/image.ts'
+import {
+  EPOCH_JUMP,
+  LEADER_RECOVERY,
+  type MetadataImage,
+  NO_LEADER,
+  type PartitionImage,
+} from '../../metadata/image.ts'
 import { brokerRecord, imageRecords, partitionRecord } from '../../metadata/image-records.ts'
 import { record } from '../../metadata/record.ts'
 import { METADATA_TOPIC } from '../../raft/partition.ts'
@@ -26,8 +32,7 @@ import { type Salvaged, salvage } from './salvage.ts'
 import { hasMetadata } from './start-repair.ts'
 import { type Survey, surveyLog } from './survey.ts'
 
-/** The lost voters may have handed out epochs and producer ids that the survivor has not seen. These are skipped. */
-export const EPOCH_JUMP = 10_000
+/** The lost voters may have handed out producer ids that the survivor has not seen. These are skipped. */
 export const PRODUCER_ID_JUMP = 1_000_000
 
 export interface RecoveryOptions {

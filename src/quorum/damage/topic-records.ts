@@ -4,12 +4,11 @@ import type { Disk } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { LOG_SUFFIX } from '../../log/file-names.ts'
 import { eachBatch, runSync } from '../../log/files/disk-reader.ts'
-import { RESOURCE } from '../../metadata/image.ts'
+import { EPOCH_JUMP, RESOURCE } from '../../metadata/image.ts'
 import type { SnapshotId } from '../../raft/types.ts'
 import { decodeBatches, type MetadataBatch } from '../batches.ts'
 import { snapshotIdOf } from '../snapshot.ts'
 import { isDamage, snapshotDamage } from './metadata-damage.ts'
-import { EPOCH_JUMP } from './recover.ts'
 
 export interface FoundRecord {
   readonly next: MetadataRecord
