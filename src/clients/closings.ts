@@ -31,10 +31,9 @@ interface Circumstances {
   /** Whether a connection with the same host and client id has outlasted this one. */
   readonly hasOthers: boolean
   readonly isReading: boolean
+  readonly isPlatformatic1: boolean
 }
 
-/** These libraries keep a connection when it is idle, and when a request times out. Platformatic 2 does not. */
-const NEVER_CLOSE: readonly (Library | undefined)[] = ['kafkajs']
 /** Between kafka-go's heartbeat interval of 3 s and its timeout of 5 s. */
 const KAFKA_GO_TIMEOUT_MS = 4500
 /** Between Platformatic's heartbeat intervals of 3 s and 5 s, and its request timeout of 30 s. */
@@ -56,8 +55,9 @@ export function isEndOfProcess(
   library: Library | undefined,
   circumstances: Circumstances,
 ): boolean {
-  const { closing, hasOthers, isReading } = circumstances
-  if (NEVER_CLOSE.includes(library)) return true
+  const { closing, hasOthers, isReading, isPlatformatic1 } = circumstances
+  // These keep a connection when it is idle, and when a request times out.
+  if (library === 'kafkajs' || (library === 'Platformatic' && isPlatformatic1)) return true
   if (library === 'kafka-go') return !mayHaveEndedGeneration(talk)
   // Version 2 closes only a connection that is idle, or whose request has timed out.
   if (library === 'Platformatic' && !mayHaveIdled(talk) && longestSilenceMs(talk) < PLATFORMATIC_TIMEOUT_MS) return true

@@ -1,10 +1,11 @@
+import type { ApiVersionsRequest } from '../../protocol/api/18-api-versions.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { BoundedMap } from '../base/bounded.ts'
 import type { ClientConnection, Library, RequestHeader } from '../base/request.ts'
 import type { Clock } from '../base/time.ts'
 import { areTogether, type Closing, type Conversation, isEndOfProcess, MAX_SPREAD_MS } from './closings.ts'
-import { LibraryClues } from './library.ts'
+import { LibraryClues, namesPlatformatic1 } from './library.ts'
 import type { Link } from './link.ts'
 import { Presence } from './presence.ts'
 import { SHORTCUT } from './shortcuts.ts'
@@ -38,6 +39,8 @@ interface Client {
   closed: Tracked[]
   /** The last topic that it has created by naming it, unless it has written since. */
   createdTopic: string | undefined
+  /** Whether all its ApiVersions requests have named Platformatic 1. Undefined until the first one. */
+  isPlatformatic1: boolean | undefined
 }
 
 interface Answer {
@@ -84,6 +87,8 @@ export class ConnectedClients {
     const { client, clues } = tracked
     if (this.#judgesClosings) noteRequest(tracked, header.apiKey, this.#clock.wallMs())
     if (header.apiKey === API_KEY.PRODUCE) client.createdTopic = undefined
+    if (header.apiKey === API_KEY.API_VERSIONS && client.isPlatformatic1 !== false)
+      client.isPlatformatic1 = namesPlatformatic1(request as ApiVersionsRequest)
     const before = clues.library
     clues.note(header, request, client.uses)
     connection.library = clues.library
@@ -109,9 +114,11 @@ export class ConnectedClients {
   hasGone(connection: object, isReading: boolean): boolean {
     const tracked = this.#tracked.get(connection)
     if (tracked?.closing === undefined) return false
-    const [oldest] = tracked.client.open
-    const hasOthers = oldest !== undefined && oldest.number <= tracked.closing.lastNumber
-    return isEndOfProcess(tracked, tracked.clues.library, { closing: tracked.closing, hasOthers, isReading })
+    const { closing, client, clues } = tracked
+    const [oldest] = client.open
+    const hasOthers = oldest !== undefined && oldest.number <= closing.lastNumber
+    const isPlatformatic1 = client.isPlatformatic1 === true
+    return isEndOfProcess(tracked, clues.library, { closing, hasOthers, isReading, isPlatformatic1 })
   }
 
   autoCreated({ connection }: Link, topic: { readonly name: string }): void {
@@ -172,7 +179,7 @@ export class ConnectedClients {
     const uses = (library: Library): boolean =>
       (libraries.get(library) ?? 0) > 0 ||
       (library === CLOSES_BOOTSTRAP && this.#clock.wallMs() < (this.#handovers.get(key) ?? 0))
-    return { key, open: new Set(), libraries, uses, closed: [], createdTopic: undefined }
+    return { key, open: new Set(), libraries, uses, closed: [], createdTopic: undefined, isPlatformatic1: undefined }
   }
 }
 

@@ -170,6 +170,9 @@ export class LibraryClues {
   }
 }
 
+export const namesPlatformatic1 = ({ clientSoftwareName, clientSoftwareVersion }: ApiVersionsRequest): boolean =>
+  NAMES.Platformatic.test(clientSoftwareName) && /^[01]\./.test(clientSoftwareVersion)
+
 /** Other libraries use a session, or know the epoch or log start. */
 const isFetchOfKafkajs = ({ replicaId, sessionEpoch, topics }: FetchRequest): boolean =>
   replicaId === -1 &&

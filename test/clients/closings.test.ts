@@ -173,6 +173,23 @@ t.test('a Platformatic member that does not fetch has gone, also beside a proces
   t.ok(standby.hasGone(false))
 })
 
+t.test('a silent Platformatic member has gone if its client has named only version 1', async (t) => {
+  const hasGoneAmong = (...versions: string[]) => {
+    const clients = new Clients()
+    for (const clientSoftwareVersion of versions)
+      clients.open('METADATA/12').send('platformatic-kafka', { clientSoftwareVersion })
+    const member = clients.open('JOIN_GROUP/9 SYNC_GROUP/5')
+    clients.nowMs += 9000
+    member.close()
+    return member.hasGone()
+  }
+  t.ok(hasGoneAmong('1.35.0', '1.35.0'))
+  t.notOk(hasGoneAmong('2.15.0'))
+  t.notOk(hasGoneAmong('10.0.0'))
+  t.notOk(hasGoneAmong('2.15.0', '1.35.0'))
+  t.notOk(hasGoneAmong('1.35.0', '2.15.0'))
+})
+
 t.test('kafka-go has gone unless it has a reason to begin a new generation', async (t) => {
   const hasGoneAfter = (act: (member: ReturnType<Clients['open']>, clients: Clients) => unknown) => {
     const clients = new Clients()
