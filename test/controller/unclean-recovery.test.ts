@@ -1,4 +1,6 @@
 import t from 'tap'
+import { BrokerHeartbeatRequest } from '../../protocol/api/63-broker-heartbeat.ts'
+import { Reader } from '../../protocol/wire/reader.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 import type { LogEnd } from '../../src/controller/most-complete.ts'
 import { UncleanRecovery } from '../../src/controller/unclean-recovery.ts'
@@ -69,6 +71,18 @@ t.test('a newer epoch loses if the last leader and another replica have other re
   t.equal(leaderOf(older, newer(2, 13, 4), older), 2, 'it has a record that the last leader has written')
   t.equal(leaderOf(older, newer(2, 13), { ...older, endOffset: 13 }), 2, 'the last leader may run on an earlier copy')
   t.equal(leaderOf({ lastEpoch: -1, endOffset: 0 }, newer(2, 13), older), 2, 'the last leader has an empty disk')
+})
+
+t.test('the log of a broker of an earlier release is not overruled', async (t) => {
+  // Encoded by 56033c7: epoch 2 ends at offset 13, and epoch 3 at offset 30.
+  const heartbeat =
+    '0000000200000000000000020000000000000000000001904e3f0200000000000000000000000000000001000000000000000500000003' +
+    '000000000000001e000000000000000001904e0e0200000002000000000000000d00'
+  const [reported] = BrokerHeartbeatRequest.decode(new Reader(Buffer.from(heartbeat, 'hex')), 2).logEnds
+  const newer = { ...reported!, topicId: TOPIC.topicId }
+  const older = { lastEpoch: 2, endOffset: 14 }
+  t.equal(leaderOf(older, newer, older), 2)
+  t.equal(leaderOf(older, { ...newer, highWatermark: 0 }, older), 1)
 })
 
 t.test('an election risks no records of a log that is a prefix of the elected one', async (t) => {
