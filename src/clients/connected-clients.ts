@@ -1,11 +1,10 @@
-import type { ApiVersionsRequest } from '../../protocol/api/18-api-versions.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { BoundedMap } from '../base/bounded.ts'
 import type { ClientConnection, Library, RequestHeader } from '../base/request.ts'
 import type { Clock } from '../base/time.ts'
 import { areTogether, type Closing, type Conversation, isEndOfProcess, MAX_SPREAD_MS } from './closings.ts'
-import { LibraryClues, namesPlatformatic1 } from './library.ts'
+import { LibraryClues, showsPlatformatic1 } from './library.ts'
 import type { Link } from './link.ts'
 import { Presence } from './presence.ts'
 import { SHORTCUT } from './shortcuts.ts'
@@ -39,7 +38,7 @@ interface Client {
   closed: Tracked[]
   /** The last topic that it has created by naming it, unless it has written since. */
   createdTopic: string | undefined
-  /** Whether all its ApiVersions requests have named Platformatic 1. Undefined until the first one. */
+  /** Whether it has shown no other version of Platformatic than 1. Undefined until it has shown any. */
   isPlatformatic1: boolean | undefined
 }
 
@@ -87,8 +86,8 @@ export class ConnectedClients {
     const { client, clues } = tracked
     if (this.#judgesClosings) noteRequest(tracked, header.apiKey, this.#clock.wallMs())
     if (header.apiKey === API_KEY.PRODUCE) client.createdTopic = undefined
-    if (header.apiKey === API_KEY.API_VERSIONS && client.isPlatformatic1 !== false)
-      client.isPlatformatic1 = namesPlatformatic1(request as ApiVersionsRequest)
+    if (client.isPlatformatic1 !== false)
+      client.isPlatformatic1 = showsPlatformatic1(header, request) ?? client.isPlatformatic1
     const before = clues.library
     clues.note(header, request, client.uses)
     connection.library = clues.library

@@ -21,6 +21,8 @@ const NAMES: Readonly<Record<Library, RegExp>> = {
 
 const LIBRARIES = Object.keys(NAMES) as Library[]
 const NAMED_SINCE = 3
+/** Platformatic 2 sends this version of ApiVersions, which has no name, before each login. */
+const PLATFORMATIC_2_BEFORE_LOGIN = 1
 
 const { API_VERSIONS, METADATA, FETCH, JOIN_GROUP, SYNC_GROUP, HEARTBEAT, CONSUMER_GROUP_HEARTBEAT } = API_KEY
 const TELLING: readonly number[] = [
@@ -92,8 +94,7 @@ const SIGNATURES: readonly Signature[] = [
     firstMetadata: [0],
     isOwn: ({ clientId }) => /^kafka-python-2\.\d+\.\d+$/.test(clientId ?? ''),
   },
-  // Version 2 also sends ApiVersions v1, which has no name, before each login.
-  { library: 'Platformatic', versions: { ...FLEXIBLE, [API_VERSIONS]: [1] }, asksOnce: true },
+  { library: 'Platformatic', versions: { ...FLEXIBLE, [API_VERSIONS]: [PLATFORMATIC_2_BEFORE_LOGIN] }, asksOnce: true },
   // From 1.21 on it names itself on every connection.
   { library: 'franz-go', versions: FLEXIBLE, asksOnce: true },
   {
@@ -170,8 +171,13 @@ export class LibraryClues {
   }
 }
 
-export const namesPlatformatic1 = ({ clientSoftwareName, clientSoftwareVersion }: ApiVersionsRequest): boolean =>
-  NAMES.Platformatic.test(clientSoftwareName) && /^[01]\./.test(clientSoftwareVersion)
+/** Returns whether a request shows version 1 of Platformatic or a later one, and undefined if it shows neither. */
+export function showsPlatformatic1({ apiKey, apiVersion }: RequestHeader, request: unknown): boolean | undefined {
+  if (apiKey !== API_VERSIONS) return undefined
+  if (apiVersion === PLATFORMATIC_2_BEFORE_LOGIN) return false
+  const { clientSoftwareName, clientSoftwareVersion } = request as ApiVersionsRequest
+  return NAMES.Platformatic.test(clientSoftwareName) ? /^[01]\./.test(clientSoftwareVersion) : undefined
+}
 
 /** Other libraries use a session, or know the epoch or log start. */
 const isFetchOfKafkajs = ({ replicaId, sessionEpoch, topics }: FetchRequest): boolean =>

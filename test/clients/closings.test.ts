@@ -174,10 +174,13 @@ t.test('a Platformatic member that does not fetch has gone, also beside a proces
 })
 
 t.test('a silent Platformatic member has gone if its client has named only version 1', async (t) => {
-  const hasGoneAmong = (...versions: string[]) => {
+  // A number is a version of Platformatic. Anything else is the first request of another connection.
+  const hasGoneAmong = (...peers: string[]) => {
     const clients = new Clients()
-    for (const clientSoftwareVersion of versions)
-      clients.open('METADATA/12').send('platformatic-kafka', { clientSoftwareVersion })
+    for (const peer of peers) {
+      if (/^\d/.test(peer)) clients.open('METADATA/12').send('platformatic-kafka', { clientSoftwareVersion: peer })
+      else clients.open(peer)
+    }
     const member = clients.open('JOIN_GROUP/9 SYNC_GROUP/5')
     clients.nowMs += 9000
     member.close()
@@ -188,6 +191,11 @@ t.test('a silent Platformatic member has gone if its client has named only versi
   t.notOk(hasGoneAmong('10.0.0'))
   t.notOk(hasGoneAmong('2.15.0', '1.35.0'))
   t.notOk(hasGoneAmong('1.35.0', '2.15.0'))
+  t.notOk(hasGoneAmong('1.35.0', 'API_VERSIONS/1'), 'version 2 before a login')
+  for (const other of ['librdkafka', 'API_VERSIONS/2']) {
+    t.ok(hasGoneAmong(other, '1.35.0', other), `beside ${other}`)
+    t.notOk(hasGoneAmong(other, '2.15.0', other), `beside ${other}`)
+  }
 })
 
 t.test('kafka-go has gone unless it has a reason to begin a new generation', async (t) => {
