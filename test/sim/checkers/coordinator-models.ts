@@ -82,9 +82,12 @@ export class GroupModel implements CoordinatorModel<GroupShard> {
         held.set(`${groupId} ${topic}-${partition}`, Number(offset))
     yield* compare(held, new Map(Array.from(this.#commits, ([name, { offset }]) => [name, offset])))
     for (const [groupId, logged] of this.#epochs) {
-      const modern = state.consumer(groupId) ?? state.share(groupId) ?? state.streams(groupId)
-      const epoch = modern?.header.get().epoch ?? state.classic(groupId)?.generationId ?? -1
-      if (epoch < logged) yield difference(`the epoch of ${groupId}`, epoch, logged)
+      // A waiting write may have replaced the group by one of another type, which begins at epoch 0.
+      const modern =
+        state.committedConsumer(groupId) ?? state.committedShare(groupId) ?? state.committedStreams(groupId)
+      const epoch = modern?.header.getCommitted().epoch ?? state.committedClassic(groupId)?.generationId ?? -1
+      // A classic group writes a generation only when its assignment arrives.
+      if (modern ? epoch !== logged : epoch < logged) yield difference(`the epoch of ${groupId}`, epoch, logged)
     }
   }
 }
