@@ -27,6 +27,6 @@ try:
         producer.poll(0)
         time.sleep(0.001)
     producer.flush()
-except (KafkaException, SystemError) as error:
+except (KafkaException, SystemError, BufferError) as error:
     print("failed:", repr(error.__cause__ or error), flush=True)
 print("sent", sent)
