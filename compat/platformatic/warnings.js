@@ -161,6 +161,7 @@ warning(
   'a write waits for the replicas with acks: -1 or idempotent: true, and not by default',
   async ({ broker, producer }) => {
     await broker.node(3).stop()
+    await broker.waitForPartition('orders', 0, { isr: [1, 2] })
     const messages = [ORDER]
     const lacksReplicas = (error) => errorNames(error).includes('NOT_ENOUGH_REPLICAS')
     await assert.rejects(producer({ retries: 2 }).send({ messages, acks: -1 }), lacksReplicas)
