@@ -141,7 +141,11 @@ t.test(
       'group.share.max.share.sessions': 2,
       'group.share.max.size': 2,
     })
-    const [a, b, c] = [await consumer('a'), await consumer('b'), await consumer('c')]
+    // The group has room for two, so a third join would have to wait until a session expires.
+    const former = await consumer('c')
+    const c = former.at(former.wire)
+    await former.heartbeat(-1)
+    const [a, b] = [await consumer('a'), await consumer('b')]
     await a.fetch(AT_ONCE)
     await b.fetch(AT_ONCE)
     t.equal(await c.fetch(AT_ONCE), 'SHARE_SESSION_LIMIT_REACHED')
