@@ -2,11 +2,12 @@
 // buffer that is released, so a hold that uses its request too late stores wrong bytes.
 import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { Codec } from '../../protocol/compression/index.ts'
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import { buildBatch } from '../../protocol/records/build.ts'
+import { ClientPause } from '../../src/api/faults/client-pause.ts'
 import { type RunningCluster, startCluster } from '../../src/index.ts'
 import { CodecThread } from '../../src/replica/codec-threads/codec-thread.ts'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
@@ -136,8 +137,20 @@ async function inTransaction(port: number, wire: Wire, round: Round): Promise<Ma
   return stored
 }
 
+/** Returns a function whose promise resolves when clients next have to wait. A reset first lets the cluster settle. */
+function watchPauses(t: Test): () => Promise<void> {
+  const { during } = ClientPause.prototype
+  let onPause = () => {}
+  t.capture(ClientPause.prototype, 'during', function (this: ClientPause, replace: () => Promise<void>) {
+    onPause()
+    return during.call(this, replace)
+  })
+  return () => new Promise((resolve) => (onPause = resolve))
+}
+
 t.test('each partition stores exactly the handled batches of a connection, in their order', async (t) => {
   const threadChecks = t.capture(CodecThread.prototype, 'check', CodecThread.prototype.check)
+  const nextPause = watchPauses(t)
   const port = await freePortRow(3)
   const starting = startCluster({
     brokers: 3,
@@ -157,7 +170,8 @@ t.test('each partition stores exactly the handled batches of a connection, in th
     const round = { name: `seed ${seed}`, random: new SeededRandom(seed), targets: everywhere }
     const kind = ['plain', 'plain', 'plain', 'transaction', 'reset'][at % 5]
     if (kind === 'reset') {
-      const [, stored] = await Promise.all([cluster.reset(), burst(wire, round)])
+      // An earlier write could still be in the check of its schema when the reset deletes that schema.
+      const [stored] = await Promise.all([nextPause().then(() => burst(wire, round)), cluster.reset()])
       await check(cluster, round.name, stored, true)
       continue
     }
