@@ -60,7 +60,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'closed-connection-passes-for-death',
     breaks: 'a living client that closes a connection stays in its group',
     tests: ['test/clients/closings.test.ts'],
-    patches: [{ file: 'src/clients/closings.ts', find: 'NEVER_CLOSE.includes(library)', replace: 'true' }],
+    patches: [{ file: 'src/clients/closings.ts', find: "library === 'kafkajs'", replace: 'true' }],
   },
   {
     name: 'created-topic-is-always-answered',
