@@ -8,6 +8,7 @@
  * - Creates a requested topic that is missing, if both `auto.create.topics.enable` and the request allow auto-creation.
  *   The same response names the new topic's leaders. Apache Kafka instead returns UNKNOWN_TOPIC_OR_PARTITION until the
  *   topic exists, and some clients do not retry after that error. `odradek.auto.create.topics.answer` chooses.
+ * - If all brokers are fenced, as when a whole cluster stops, librdkafka gets this broker in place of an empty list.
  * - A broker that knows its metadata to be outdated passes on another broker's answer (ADR 36).
  *
  * Version notes:
@@ -28,7 +29,7 @@ import { isReferred } from './referral.ts'
 import { referredMetadata } from './referred-metadata.ts'
 import type { Services } from './services.ts'
 import { describe, failed, forbidden, type ResponseTopic } from './topic-metadata.ts'
-import { liveBrokers } from './topics.ts'
+import { liveBrokers, registeredEndpoint } from './topics.ts'
 
 type RequestTopic = NonNullable<MetadataRequest['topics']>[number]
 
@@ -69,7 +70,7 @@ export const metadata = (services: Services) => {
         ...(includeClusterAuthorizedOperations
           ? { clusterAuthorizedOperations: authorizedOnCluster(services, context) }
           : {}),
-        brokers,
+        brokers: brokers.length > 0 ? brokers : inPlaceOfNoBroker(services, context),
         clusterId: services.clusterId,
         controllerId,
         topics: includeTopicAuthorizedOperations
@@ -86,6 +87,16 @@ export const metadata = (services: Services) => {
       errorCode,
     }),
   })
+}
+
+/**
+ * librdkafka forgets each broker that a response lacks, and after an empty list it may never connect again (its issue
+ * 5301). The Java client ignores an empty list, and so keeps the addresses that it knows.
+ */
+function inPlaceOfNoBroker({ image, nodeId }: Services, { connection }: RequestContext) {
+  const own = image().cluster.brokers.get(nodeId)
+  const endpoint = own && connection.library === 'librdkafka' && registeredEndpoint(own, connection)
+  return endpoint ? [{ nodeId, ...endpoint }] : []
 }
 
 /** Drops repeated topics. */

@@ -1,7 +1,7 @@
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { ClientConnection } from '../base/request.ts'
 import { isOnlineDirectory } from '../metadata/directory-id.ts'
-import type { MetadataImage, PartitionImage } from '../metadata/image.ts'
+import type { BrokerImage, MetadataImage, PartitionImage } from '../metadata/image.ts'
 import { problemOfTopicName } from '../metadata/topic-names.ts'
 
 export const isLegalTopicName = (name: string): boolean => problemOfTopicName(name) === undefined
@@ -55,9 +55,13 @@ export function brokerEndpoint(
   client: Client,
 ): { host: string; port: number; rack: string | null } | undefined {
   const broker = image.cluster.brokers.get(nodeId)
-  if (!broker || broker.fenced) return undefined
-  const endpoint = endpointFor(broker.endpoints, client)
-  return endpoint && { host: hostFor(client, endpoint.host), port: endpoint.port, rack: broker.rack }
+  return !broker || broker.fenced ? undefined : registeredEndpoint(broker, client)
+}
+
+/** Returns the address that a broker has registered for the client's listener, also if the broker is fenced. */
+export function registeredEndpoint({ endpoints, rack }: BrokerImage, client: Client) {
+  const endpoint = endpointFor(endpoints, client)
+  return endpoint && { host: hostFor(client, endpoint.host), port: endpoint.port, rack }
 }
 
 /** Picks the endpoint for the client's listener. An in-process client has no listener, and gets the first endpoint. */
