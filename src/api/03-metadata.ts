@@ -31,6 +31,7 @@ import type { Services } from './services.ts'
 import { describe, failed, forbidden, type ResponseTopic } from './topic-metadata.ts'
 import { liveBrokers, registeredEndpoint } from './topics.ts'
 
+type Brokers = MetadataResponse['brokers']
 type RequestTopic = NonNullable<MetadataRequest['topics']>[number]
 
 /** The first API version that can request topics by id. v10 and v11 have the field, but reject requests that set it. */
@@ -70,7 +71,7 @@ export const metadata = (services: Services) => {
         ...(includeClusterAuthorizedOperations
           ? { clusterAuthorizedOperations: authorizedOnCluster(services, context) }
           : {}),
-        brokers: brokers.length > 0 ? brokers : inPlaceOfNoBroker(services, context),
+        brokers: brokersFor(services, brokers, context),
         clusterId: services.clusterId,
         controllerId,
         topics: includeTopicAuthorizedOperations
@@ -93,9 +94,10 @@ export const metadata = (services: Services) => {
  * librdkafka forgets each broker that a response lacks, and after an empty list it may never connect again (its issue
  * 5301). The Java client ignores an empty list, and so keeps the addresses that it knows.
  */
-function inPlaceOfNoBroker({ image, nodeId }: Services, { connection }: RequestContext) {
+function brokersFor({ image, nodeId }: Services, live: Brokers, { connection }: RequestContext): Brokers {
+  if (live.length > 0 || connection.library !== 'librdkafka') return live
   const own = image().cluster.brokers.get(nodeId)
-  const endpoint = own && connection.library === 'librdkafka' && registeredEndpoint(own, connection)
+  const endpoint = own && registeredEndpoint(own, connection)
   return endpoint ? [{ nodeId, ...endpoint }] : []
 }
 

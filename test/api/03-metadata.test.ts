@@ -184,7 +184,7 @@ t.test('a fenced broker lists itself only for librdkafka, and only if no broker 
   const listed = async (library: string | undefined, ...live: number[]) => {
     const image = clusterOf(...[1, 2, 3].map((id) => ({ id, fenced: !live.includes(id) })))
     const services = { nodeId: 2, image: () => image, config: {}, controllerId: () => 2 }
-    const context = { apiVersion: 13, connection: { listener: 'PLAINTEXT', library, principal: ANONYMOUS } }
+    const context = { apiVersion: 13, connection: { listener: 'PLAINTEXT', library, principal: ANONYMOUS } } as never
     const { brokers } = (await metadata(services as never).handle({ topics: [] }, context)) as MetadataResponse
     return brokers.map(({ nodeId }) => nodeId)
   }
