@@ -88,6 +88,8 @@ export class GroupModel implements CoordinatorModel<GroupShard> {
       const epoch = modern?.header.getCommitted().epoch ?? state.committedClassic(groupId)?.generationId ?? -1
       // A classic group writes a generation only when its assignment arrives.
       if (modern ? epoch !== logged : epoch < logged) yield difference(`the epoch of ${groupId}`, epoch, logged)
+      const latest = modern && modern === state.group(groupId) ? modern.header.get().epoch : logged
+      if (latest < logged) yield difference(`the latest epoch of ${groupId}`, latest, logged)
     }
   }
 }
