@@ -1,11 +1,10 @@
 // Uses each feature of the executable that needs a file of the package: codecs, threads, lazy bundles and child processes.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { freePortRow } from '../../dist/test/ports.js'
 import { directory, EXECUTABLE, FREE_PORTS, json, PROJECT, run, start, UNDER_WINE } from './program.mjs'
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
@@ -105,10 +104,7 @@ test('three nodes keep their records when the leader is killed, and a dump of th
 })
 
 test('--processes starts the executable again for each node', async (t) => {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const controller = `127.0.0.1:${server.address().port}`
-  await once(server.close(), 'close')
+  const controller = `127.0.0.1:${await freePortRow(1)}`
   const { bootstrap, nodes } = await start(t, [
     '--processes=2',
     `--data-dir=${directory()}`,

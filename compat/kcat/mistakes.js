@@ -1,9 +1,8 @@
 // These scenarios run kcat with a wrong configuration, and check that the broker diagnoses the mistake. Each scenario
 // starts its own broker, with a clock that the test controls.
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
-import { createServer } from 'node:net'
 import { startBroker } from '../../dist/index.mjs'
+import { freePortRow } from '../../dist/test/ports.js'
 import { eventually, run, scenario } from '../lib/runner.js'
 import { startKcat } from './client.js'
 
@@ -42,10 +41,8 @@ scenario('a group that begins at the end', async () => {
 })
 
 scenario('a producer that is sent to a closed port', async () => {
-  const servers = [createServer().listen(0, '127.0.0.1'), createServer().listen(0, '127.0.0.1')]
-  await Promise.all(servers.map((server) => once(server, 'listening')))
-  const [at, closed] = servers.map((server) => `127.0.0.1:${server.address().port}`)
-  await Promise.all(servers.map((server) => once(server.close(), 'close')))
+  const port = await freePortRow(2)
+  const [at, closed] = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`]
   const config = { listeners: `PLAINTEXT://${at}`, 'advertised.listeners': `PLAINTEXT://${closed}` }
   const client = { at, args: ['-P', '-t', 'orders'], input: 'a\n' }
   const [{ kind, clientId }] = await findingsOf({ config, topics: { orders: {} } }, client, async (broker) => {

@@ -1,9 +1,9 @@
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import net from 'node:net'
 import { promisify } from 'node:util'
 import t, { type Test } from 'tap'
+import { freePortRow } from '../../ports.ts'
 import { testCa } from '../../security/tls/certificates.ts'
 
 const PROGRAM = 'bin/odradek.js'
@@ -34,14 +34,6 @@ async function start(t: Test, args: string[]) {
   return { ...(JSON.parse(String(line)) as { bootstrap: string; clientDir: string; controls: string }), child, ended }
 }
 
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => net.createServer().listen(0, '127.0.0.1'))
-  await Promise.all(servers.map((server) => once(server, 'listening')))
-  const ports = servers.map((server) => (server.address() as net.AddressInfo).port)
-  await Promise.all(servers.map((server) => once(server.close(), 'close')))
-  return ports
-}
-
 async function roundTrip(t: Test, client: string[]): Promise<void> {
   t.equal(await run(['healthcheck', ...client]), 'healthy\n')
   await run(['topics', 'create', 'orders', ...client])
@@ -62,11 +54,11 @@ for (let at = 0; at < blocks.length; at += 2) {
       const ca = testCa(dir)
       ca.keyStore('node.pem')
       ca.keyStore('admin.pem', { name: 'admin' })
-      const ports = await freePorts(6)
+      const firstPort = await freePortRow(6)
       const here = (text: string) =>
         text
           .replace(/\/(etc|var\/lib)\/odradek/g, dir)
-          .replace(/:(1?)909(\d)/g, (_, controller, id) => `:${ports[Number(id) + (controller ? 2 : -1)]}`)
+          .replace(/:(1?)909(\d)/g, (_, controller, id) => `:${firstPort + Number(id) + (controller ? 2 : -1)}`)
       const starting = [1, 2, 3].map(async (id) => {
         const listeners = `PLAINTEXT://localhost:909${id},CONTROLLER://localhost:1909${id}`
         const own = `${base}node.id=${id}\nlisteners=${listeners}\nlog.dirs=/var/lib/odradek/${id}\n`
@@ -108,7 +100,7 @@ for (const security of [
   ['--sasl', 'scram-sha-512=alice:secret'],
 ]) {
   t.test(`a multi-process cluster serves clients when started with ${security.join(' ')}`, SLOW, async (t) => {
-    const [port] = await freePorts(1)
+    const port = await freePortRow(1)
     const settings = (voters: string) =>
       [
         `controller.quorum.voters=${voters}`,

@@ -1,10 +1,11 @@
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, existsSync, openSync, readdirSync } from 'node:fs'
-import { type AddressInfo, createServer } from 'node:net'
+import { createServer } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
 import { PROGRAM, Program, run } from '../../node/broker-process.ts'
+import { freePortRow } from '../../ports.ts'
 
 async function owned(...args: string[]) {
   const program = new Program({ args: ['--owned', '--port', '0', ...args] })
@@ -22,9 +23,9 @@ t.test(
     const dir = t.testdir({ 'seed.jsonl': '{"value":"a","partition":2}\n' })
     const data = ['--data-dir', join(dir, 'data')]
     const seed = ['--seed', `orders=${join(dir, 'seed.jsonl')}`]
-    const probe = createServer().listen(0, '127.0.0.1')
+    const port = String(await freePortRow(1))
+    const probe = createServer().listen(Number(port), '127.0.0.1')
     await once(probe, 'listening')
-    const port = String((probe.address() as AddressInfo).port)
     const taken = await new Program({ args: ['--owned', '--host', '127.0.0.1', '--port', port] }).exited
     t.equal(taken.code, 1, 'a failed start ends while standard input is open')
     await once(probe.close(), 'close')

@@ -1,9 +1,8 @@
-import { once } from 'node:events'
-import { type AddressInfo, createServer } from 'node:net'
 import { Kafka, logLevel } from 'kafkajs'
 import t from 'tap'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { clusterState } from '../../../src/tools/findings/cluster-state.ts'
+import { freePortRow } from '../../ports.ts'
 import { clientOf, start } from '../controls/setup.ts'
 import { connect, doctor, findingOf, onlyFinding } from './setup.ts'
 
@@ -70,10 +69,8 @@ t.test('the health checks of a three-node cluster', async (t) => {
 t.test(
   'the `odradek doctor` command reports an advertised port that is closed, and names the client that was told to connect to it',
   async (t) => {
-    const servers = [createServer().listen(0, '127.0.0.1'), createServer().listen(0, '127.0.0.1')]
-    await Promise.all(servers.map((server) => once(server, 'listening')))
-    const [port, closed] = servers.map((server) => (server.address() as AddressInfo).port)
-    await Promise.all(servers.map((server) => once(server.close(), 'close')))
+    const port = await freePortRow(2)
+    const closed = port + 1
     const config = {
       listeners: `PLAINTEXT://127.0.0.1:${port}`,
       'advertised.listeners': `PLAINTEXT://127.0.0.1:${closed}`,
