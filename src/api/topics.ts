@@ -37,6 +37,7 @@ export function groupByTopic<R extends { topic: string; topicId?: string }>(
 }
 
 type Client = Pick<ClientConnection, 'listener' | 'hostForPeer'>
+type Address = { host: string; port: number; rack: string | null }
 
 /**
  * Returns the host to advertise to a client. A client in another container cannot reach the broker at `localhost`. For
@@ -49,17 +50,13 @@ export const hostFor = ({ hostForPeer }: Client, host: string): string =>
  * Returns the address at which the client can reach a broker. Returns undefined if that broker is unknown, is fenced,
  * or lacks the listener that the client uses.
  */
-export function brokerEndpoint(
-  image: MetadataImage,
-  nodeId: number,
-  client: Client,
-): { host: string; port: number; rack: string | null } | undefined {
+export function brokerEndpoint(image: MetadataImage, nodeId: number, client: Client): Address | undefined {
   const broker = image.cluster.brokers.get(nodeId)
   return !broker || broker.fenced ? undefined : registeredEndpoint(broker, client)
 }
 
 /** Returns the address that a broker has registered for the client's listener, also if the broker is fenced. */
-export function registeredEndpoint({ endpoints, rack }: BrokerImage, client: Client) {
+export function registeredEndpoint({ endpoints, rack }: BrokerImage, client: Client): Address | undefined {
   const endpoint = endpointFor(endpoints, client)
   return endpoint && { host: hostFor(client, endpoint.host), port: endpoint.port, rack }
 }
@@ -85,12 +82,8 @@ export function offlineReplicas(image: MetadataImage, { replicas, directories }:
  * is using.
  */
 export function liveBrokers(image: MetadataImage, client: Client) {
-  return [...image.cluster.brokers.values()]
-    .flatMap(({ id }) => {
-      const endpoint = brokerEndpoint(image, id, client)
-      return endpoint ? [{ nodeId: id, ...endpoint }] : []
-    })
-    .sort((one, other) => one.nodeId - other.nodeId)
+  const ids = [...image.cluster.brokers.keys()].sort((one, other) => one - other)
+  return nodeEndpoints(image, ids, client)
 }
 
 /**
