@@ -243,13 +243,13 @@ export class Application {
     return this.writeKeys(topic, keys, bytes)
   }
 
-  write(topic, count, bytes, settings) {
-    return this.writeKeys(topic, this.newKeys(count), bytes, settings)
+  write(topic, count, bytes, settings, filler) {
+    return this.writeKeys(topic, this.newKeys(count), bytes, settings, filler)
   }
 
   /** Writes with a new producer, which is idempotent unless `settings` say otherwise. */
-  writeKeys(topic, keys, bytes, settings) {
-    const value = Buffer.from(`${'x'.repeat(bytes)}\n`)
+  writeKeys(topic, keys, bytes, settings, filler = 'x') {
+    const value = Buffer.from(`${''.padEnd(bytes, filler)}\n`)
     const lines =
       bytes < 1000 ? [keys.map((key) => `${key}:${value}`).join('')] : keys.flatMap((key) => [`${key}:`, value])
     const usual = { 'enable.idempotence': true, 'message.timeout.ms': WITHIN_MS, debug: 'eos' }

@@ -25,6 +25,7 @@ export const KNOWN = [
   'a slow reader, --brokers 3, 256 MiB, TLS with SCRAM and ACLs, direct, one start, kill -9 during writes',
   'writes behind a delay, one node, no limit, plain, direct, one start, no event',
   'expiring producers, three processes, no limit, plain, direct, one start, a restart',
+  'many producers, three processes, no limit, plain, direct, one start, all stop during writes',
 ]
 
 /** A row's `needs` names rows of other tables, without which it makes no sense. One with `isOnlyKnown` is never drawn. */

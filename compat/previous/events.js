@@ -50,6 +50,25 @@ export const EVENTS = {
 
   'a stop during writes': { isOnlyKnown: true, around: restartDuringWrites('SIGTERM') },
 
+  /** For a moment every broker is fenced, and each leader then starts from a producer snapshot. */
+  'all stop during writes': {
+    needs: 'three processes',
+    isOnlyKnown: true,
+    async around(application, work) {
+      const { cluster } = application
+      const ticker = new Ticker(application)
+      try {
+        const working = work()
+        await ticker.served()
+        await Promise.all(cluster.programs.map((_, at) => cluster.restart({ at })))
+        await Promise.all([working, ticker.served()])
+      } finally {
+        await ticker.stop()
+      }
+      await application.allInSync()
+    },
+  },
+
   /** Its records count as lost unless `scrub` fails. */
   'a segment is emptied': {
     isOnlyKnown: true,

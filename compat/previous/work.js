@@ -1,5 +1,7 @@
 // What an application does. `half` runs before the event and beside it, and `end` after it. Then all topics are read.
+
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { setTimeout as pass } from 'node:timers/promises'
 import { eventually } from '../lib/runner.js'
 
@@ -160,6 +162,15 @@ export const WORK = {
         index === 0
           ? app.write('images', 2000, 100, { 'batch.num.messages': 5, 'compression.codec': 'lz4' })
           : app.write('images', 400, 50_000),
+      ),
+  },
+
+  /** Random text keeps each batch large enough for a codec thread. */
+  'large zstd batches': {
+    topics: { images: 3 },
+    half: (app) =>
+      inLanes(3, 3, () =>
+        app.write('images', 60, 400_000, { 'compression.codec': 'zstd' }, randomBytes(200_000).toString('hex')),
       ),
   },
 
