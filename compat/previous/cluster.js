@@ -6,7 +6,7 @@ import { cpuSeconds } from '../../dist/bench/child.js'
 import { newCa } from '../../dist/src/entry/library/local-security.js'
 import { makeCertificate } from '../../dist/src/security/tls/local-ca.js'
 import { Program, ready } from '../../dist/test/node/broker-process.js'
-import { freePortRow } from '../../dist/test/ports.js'
+import { freePortRow, releasePorts } from '../../dist/test/ports.js'
 import { Container } from '../../dist/test/soak/small/container.js'
 import { Link } from '../lib/link.js'
 
@@ -153,6 +153,7 @@ export class Cluster {
     await Promise.all(this.programs.map((program) => program.kill()))
     for (const link of [...this.#proxies, ...this.toControllers]) link.close()
     await Promise.all(this.#containers.map((container) => container.remove()))
+    releasePorts(Array.from({ length: USES.length * this.brokers }, (_, at) => this.firstPort + at))
     rmSync(this.dir, { recursive: true, force: true })
   }
 }
