@@ -1,0 +1,147 @@
+// Folds a log into what compaction would leave. Tests, `consume --latest` and the console all use it.
+import type { DecodedRecord } from '../../../protocol/records/record.ts'
+import { MIB } from '../../base/byte-size.ts'
+import { withCommas } from '../../base/words.ts'
+
+export interface LatestLimits {
+  /** The number of live keys, in all partitions together. */
+  readonly keys: number
+  /** The size of their records: keys, values and headers. */
+  readonly bytes: number
+}
+
+export const LATEST_LIMITS: LatestLimits = { keys: 1_000_000, bytes: 256 * MIB }
+
+/** What a header counts beside its name and value, since a record can have millions of empty ones. */
+const HEADER_BYTES = 64
+
+/** The live keys exceed a limit. The message names the limit, and the caller adds what to do. */
+export class TooManyKeysError extends RangeError {}
+
+interface Source {
+  readonly topic: string
+  readonly partition: number
+}
+
+type LogRecord = DecodedRecord & { readonly hasAppendTime?: true }
+
+export interface LatestRecord extends Source {
+  readonly record: LogRecord
+}
+
+/**
+ * Bytes are kept as Latin-1 strings. A slice would keep its whole batch in memory, and a small copy its pool of 8 KiB.
+ */
+interface Entry {
+  readonly key: string
+  offset: number
+  timestamp: number
+  value: string
+  headers: readonly { readonly key: string; readonly value: string | undefined }[] | undefined
+  hasAppendTime: boolean
+  bytes: number
+}
+
+type Table = Map<string, Entry>
+
+const bytesOf = (kept: string): Buffer => Buffer.from(kept, 'latin1')
+
+/**
+ * The newest record of each key in each partition. Keys are compared by their bytes. A tombstone removes its key, and
+ * records without a key are left out. Memory grows with the live keys.
+ */
+export class LatestRecords {
+  readonly #limits: LatestLimits
+  readonly #topics = new Map<string, Map<number, Table>>()
+  #size = 0
+  #bytes = 0
+  #keyless = 0
+
+  constructor(limits: LatestLimits = LATEST_LIMITS) {
+    this.#limits = limits
+  }
+
+  /** The number of live keys. */
+  get size(): number {
+    return this.#size
+  }
+
+  /** The number of records that were left out since they have no key. */
+  get keyless(): number {
+    return this.#keyless
+  }
+
+  /**
+   * Takes the next committed records of a partition, in the order of their offsets. It keeps no reference to them.
+   *
+   * @throws TooManyKeysError as soon as the live keys exceed a limit
+   */
+  add({ topic, partition }: Source, records: Iterable<LogRecord>): void {
+    const tables = this.#topics.get(topic) ?? new Map<number, Table>()
+    const table = tables.get(partition) ?? new Map<string, Entry>()
+    this.#topics.set(topic, tables.set(partition, table))
+    for (const record of records) {
+      if (record.key === null) this.#keyless++
+      else if (record.value === null) this.#remove(table, record.key.toString('latin1'))
+      else this.#keep(table, record.key.toString('latin1'), record, topic)
+    }
+  }
+
+  #remove(table: Table, key: string): void {
+    const entry = table.get(key)
+    if (entry === undefined) return
+    table.delete(key)
+    this.#size--
+    this.#bytes -= entry.bytes
+  }
+
+  #keep(table: Table, key: string, { offset, timestamp, value, headers, hasAppendTime }: LogRecord, topic: string) {
+    let entry = table.get(key)
+    if (entry === undefined) {
+      entry = { key, offset, timestamp, value: '', headers: undefined, hasAppendTime: false, bytes: 0 }
+      table.set(key, entry)
+      this.#size++
+    }
+    let bytes = key.length + value!.length
+    for (const header of headers) bytes += HEADER_BYTES + header.key.length + (header.value?.length ?? 0)
+    this.#bytes += bytes - entry.bytes
+    if (this.#size > this.#limits.keys)
+      throw new TooManyKeysError(`${topic} has more than ${withCommas(this.#limits.keys)} live keys`)
+    if (this.#bytes > this.#limits.bytes)
+      throw new TooManyKeysError(`the latest records of ${topic} take more than ${this.#limits.bytes / MIB} MiB`)
+    entry.bytes = bytes
+    entry.offset = offset
+    entry.timestamp = timestamp
+    entry.value = value!.toString('latin1')
+    entry.headers =
+      headers.length === 0 ? undefined : headers.map((one) => ({ key: one.key, value: one.value?.toString('latin1') }))
+    entry.hasAppendTime = hasAppendTime === true
+  }
+
+  /**
+   * Yields the records as a read of the fully compacted log would: partitions are merged by timestamp, and each keeps
+   * its order. Records that are added after the first step do not belong to the result.
+   */
+  *records(): Generator<LatestRecord, void, void> {
+    const ranked: { topic: string; partition: number; entry: Entry; rank: number }[] = []
+    for (const [topic, tables] of this.#topics)
+      for (const [partition, table] of [...tables].sort(([one], [other]) => one - other)) {
+        let rank = Number.NEGATIVE_INFINITY
+        for (const entry of [...table.values()].sort((one, other) => one.offset - other.offset)) {
+          rank = Math.max(rank, entry.timestamp)
+          ranked.push({ topic, partition, entry: { ...entry }, rank })
+        }
+      }
+    ranked.sort((one, other) => one.rank - other.rank)
+    for (const { topic, partition, entry } of ranked) yield { topic, partition, record: recordOf(entry) }
+  }
+}
+
+const recordOf = ({ offset, timestamp, key, value, headers = [], hasAppendTime }: Entry): LogRecord => ({
+  offset,
+  timestamp,
+  key: bytesOf(key),
+  value: bytesOf(value),
+  headers: headers.map((one) => ({ key: one.key, value: one.value === undefined ? null : bytesOf(one.value) })),
+  ...(hasAppendTime && { hasAppendTime }),
+})
