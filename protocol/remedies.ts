@@ -66,7 +66,7 @@ const IF_LASTING: Readonly<Record<string, string>> = {
     'A consumer that subscribes has lost its membership: raise max.poll.interval.ms or session.timeout.ms.',
   COORDINATOR_NOT_AVAILABLE:
     "The coordinator's internal topic cannot be created, or lacks a leader or replicas in sync. Start the missing " +
-    'brokers, or lower odradek.internal.topics.min.replicas.',
+    "brokers, or lower the replication factor that the broker's log names.",
   POLICY_VIOLATION:
     'For a new topic, partition or transactional id, the broker may lack the memory: delete what is unused, or give it ' +
     "more. Otherwise the request is too large, or the topic's cleanup.policy forbids it.",

@@ -1,11 +1,17 @@
 // The verdicts come from the broker's log, not from a clock. The seconds are printed as notes.
 import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { LIBRARIES, OLD_VERSIONS, READERS } from '../../dist/bench/waits/readers.js'
 import { withStage } from '../../dist/bench/waits/stage.js'
 import { Program } from '../../dist/test/node/broker-process.js'
 import { freePorts } from '../apache/node.js'
 import { run, scenario } from '../lib/runner.js'
 import { SlowProxy } from '../profiles/proxy.js'
+
+const dataDir = mkdtempSync(join(tmpdir(), 'odradek-waits-'))
+process.once('exit', () => rmSync(dataDir, { recursive: true, force: true }))
 
 const ALL = Object.keys(LIBRARIES)
 /** At its defaults, @platformatic/kafka gives up a join before the session of a dead member has ended. */
@@ -85,7 +91,7 @@ replacing('a dead reader of an unknown library keeps its session', {
 replacing('a paused reader keeps its session', { clients: PATIENT, signal: 'SIGSTOP', isRemovedEarly: false })
 replacing('in production, a dead reader keeps its session', {
   clients: PATIENT,
-  flags: ['--profile', 'production'],
+  flags: ['--profile', 'production', '--data-dir', dataDir],
   signal: 'SIGKILL',
   isRemovedEarly: false,
 })

@@ -74,6 +74,8 @@ export async function createMissingTopic(services: Services, name: string): Prom
     case ErrorCode.INVALID_TOPIC_EXCEPTION:
       return errorCode
     default:
+      // The node has said once that the topic waits for brokers.
+      if (errorCode === ErrorCode.INVALID_REPLICATION_FACTOR && internalTopic(name)) return errorOfMissing(name)
       services.logger.warn(`cannot auto-create topic ${name}`, {
         errorCode,
         ...(errorMessage && { reason: errorMessage }),
@@ -85,15 +87,15 @@ export async function createMissingTopic(services: Services, name: string): Prom
 /**
  * Creates a topic. The controller's errors are returned rather than thrown, so that the request's other topics can
  * still succeed.
- * If the cluster has too few brokers for an internal topic, this retries with a lower replication factor. The factor
- * cannot be lowered in advance, because this node may not know all brokers yet.
+ * If the cluster has too few brokers for an internal topic, this retries with a lower replication factor where that is
+ * allowed. The factor cannot be lowered in advance, because this node may not know all brokers yet.
  */
 async function create(
   services: Services,
   name: string,
 ): Promise<{ errorCode: ErrorCode; errorMessage?: string | null }> {
   const topic = newTopic(services, name)
-  const fewest = services.config['odradek.internal.topics.min.replicas']
+  const fewest = services.fewestReplicas(name)
   try {
     for (let { replicationFactor } = topic; ; ) {
       const result = await services.createTopic({ ...topic, replicationFactor })
@@ -107,8 +109,9 @@ async function create(
 }
 
 function newTopic({ config }: Services, name: string): NewTopic {
-  const settings = internalTopic(name)?.settings(config)
-  if (!settings) return { name, numPartitions: -1, replicationFactor: -1, configs: [] }
+  const internal = internalTopic(name)
+  if (!internal) return { name, numPartitions: -1, replicationFactor: -1, configs: [] }
+  const settings = internal.settings(config)
   const configs = Object.entries(settings.configs).map(([key, value]) => ({ name: key, value: String(value) }))
-  return { name, ...settings, configs }
+  return { name, ...settings, replicationFactor: config[internal.factorKey], configs }
 }

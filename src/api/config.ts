@@ -11,11 +11,6 @@ export const apiConfig = configTable({
     values: ['topic', 'warn', 'unknown'],
     doc: 'Answer to the metadata request that creates a topic. topic: the new topic. warn: the same, with one warning if a kafkajs consumer relies on that. unknown: UNKNOWN_TOPIC_OR_PARTITION, as on Apache Kafka.',
   }),
-  'odradek.internal.topics.min.replicas': int({
-    default: 1,
-    min: 1,
-    doc: 'With too few brokers, an internal topic gets fewer replicas than its replication factor, but no fewer than this. Its creation then waits for more brokers.',
-  }),
   'max.request.partition.size.limit': int({
     default: 2000,
     min: 1,

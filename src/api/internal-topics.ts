@@ -18,9 +18,9 @@ interface InternalTopic {
   /** The FindCoordinator key type (group, transaction or share) whose coordinators store their state in this topic. */
   readonly keyType: number
   readonly coordinator: 'groups' | 'transactions' | 'shareCoordinator'
+  readonly factorKey: Extract<keyof CoordinatorConfig, `${string}.replication.factor`>
   settings(config: CoordinatorConfig): {
     readonly numPartitions: number
-    readonly replicationFactor: number
     readonly configs: Readonly<Record<string, string | number | boolean>>
   }
 }
@@ -30,9 +30,9 @@ export const INTERNAL_TOPICS: readonly InternalTopic[] = [
     name: GROUP_METADATA_TOPIC,
     keyType: KEY_TYPE.GROUP,
     coordinator: 'groups',
+    factorKey: 'offsets.topic.replication.factor',
     settings: (config) => ({
       numPartitions: config['offsets.topic.num.partitions'],
-      replicationFactor: config['offsets.topic.replication.factor'],
       configs: {
         'cleanup.policy': 'compact',
         'compression.type': 'producer',
@@ -44,9 +44,9 @@ export const INTERNAL_TOPICS: readonly InternalTopic[] = [
     name: TRANSACTION_STATE_TOPIC,
     keyType: KEY_TYPE.TRANSACTION,
     coordinator: 'transactions',
+    factorKey: 'transaction.state.log.replication.factor',
     settings: (config) => ({
       numPartitions: config['transaction.state.log.num.partitions'],
-      replicationFactor: config['transaction.state.log.replication.factor'],
       configs: {
         'unclean.leader.election.enable': false,
         'compression.type': 'uncompressed',
@@ -60,9 +60,9 @@ export const INTERNAL_TOPICS: readonly InternalTopic[] = [
     name: SHARE_STATE_TOPIC,
     keyType: KEY_TYPE.SHARE,
     coordinator: 'shareCoordinator',
+    factorKey: 'share.coordinator.state.topic.replication.factor',
     settings: (config) => ({
       numPartitions: config['share.coordinator.state.topic.num.partitions'],
-      replicationFactor: config['share.coordinator.state.topic.replication.factor'],
       configs: {
         'cleanup.policy': 'delete',
         'compression.type': 'producer',

@@ -171,6 +171,8 @@ export interface Services {
    * topic cannot be created, the promise resolves with the error code and message.
    */
   createTopic(topic: TopicOnDemand): Promise<{ errorCode: ErrorCode; errorMessage: string | null }>
+  /** Returns the fewest replicas with which an internal topic may be created. */
+  fewestReplicas(topic: string): number
   /**
    * Returns the node id that Metadata responses name as the controller. Any live broker can be named, because brokers
    * forward requests to the real controller.

@@ -12,6 +12,7 @@ import { inMetadataTopic } from '../raft/partition.ts'
 import type { Voter } from '../raft/types.ts'
 import type { ReplicationPorts } from '../replica/ports.ts'
 import { encodePrincipal } from '../security/principal.ts'
+import { fewestReplicas, waitsForBrokers } from './config/internal-replicas.ts'
 import { ControllerChannel } from './controller-channel.ts'
 import type { ImageWatch } from './image-watch.ts'
 import type { NodeResources } from './node-resources.ts'
@@ -50,6 +51,8 @@ export class ControllerClient {
   readonly #toVoters: PeerPool
   /** The epoch of a controller that has denied this node DESCRIBE on the cluster. Each denial is a line in its log. */
   #deniedEpoch = -1
+  /** The internal topics of which the log has said that they wait for brokers. */
+  readonly #waiting = new Set<string>()
 
   /** Creates the client. `callLocal` sends a request to the controller in this process, without the network. */
   constructor(
@@ -113,7 +116,24 @@ export class ControllerClient {
     const { errorCode, errorMessage } = topics[0]!
     if (!validateOnly && (errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS))
       await this.#watch.until(({ topics }) => topics.byName.has(topic.name), TOPIC_APPEARS_MS)
-    return { errorCode: errorCode as ErrorCode, errorMessage }
+    const reason = errorCode === ErrorCode.INVALID_REPLICATION_FACTOR ? this.#noteWaiting(wanted) : undefined
+    return { errorCode: errorCode as ErrorCode, errorMessage: reason ?? errorMessage }
+  }
+
+  /** Returns the fewest replicas with which an internal topic may be created. */
+  fewestReplicas(topic: string): number {
+    return fewestReplicas(this.#resources.setup.config, this.#resources.quorum, topic)?.count ?? 1
+  }
+
+  /** If a refused topic is internal and may not have fewer replicas, returns why it waits, and logs that once. */
+  #noteWaiting({ name, replicationFactor }: TopicOnDemand): string | undefined {
+    const { setup, quorum, logger } = this.#resources
+    const fewest = fewestReplicas(setup.config, quorum, name)
+    if (fewest === undefined || replicationFactor > fewest.count) return undefined
+    const reason = waitsForBrokers(name, replicationFactor, fewest.key)
+    if (!this.#waiting.has(name)) logger.warn(reason)
+    this.#waiting.add(name)
+    return reason
   }
 
   /** Replaces -1 by this broker's setting. Only if it has none does the controller's apply, as in Apache Kafka. */

@@ -261,6 +261,7 @@ function servicesOf(
       await settled()
       return outcome
     },
+    fewestReplicas: (topic) => client.fewestReplicas(topic),
     settled,
     appliedOffset: () => parts.broker()?.publisher.appliedOffset ?? -1,
     changeVisible: (committedEnd) => broker().visibility.applied(committedEnd),

@@ -43,6 +43,8 @@ interface Cluster extends PartitionReads {
   /** Returns an image with every change that was committed before this call. */
   currentImage(): Promise<MetadataImage>
   topicConfig(image: MetadataImage, topic: string): TopicConfig
+  /** Returns the fewest replicas with which an internal topic may be created. */
+  fewestReplicas(topic: string): number
   /** Also resolves if the topic exists. Rejects with a `refusal` if its settings are not allowed. */
   createTopic(topic: NewTopic, options?: { readonly validateOnly: boolean }): Promise<void>
   /** Sets or removes default configs of all brokers. Resolves when `image` has the change. */
@@ -58,7 +60,7 @@ interface Cluster extends PartitionReads {
 export interface TieringPorts {
   readonly brokerId: number
   /** Some values change at runtime. */
-  readonly config: TieringConfig & { readonly 'odradek.internal.topics.min.replicas': number }
+  readonly config: TieringConfig
   readonly topicSettings: TopicSettings
   readonly clock: Clock
   readonly timers: Timers

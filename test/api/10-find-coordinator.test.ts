@@ -96,14 +96,3 @@ t.test('FindCoordinator', async (t) => {
     },
   )
 })
-
-t.test(
-  'an internal topic waits for odradek.internal.topics.min.replicas brokers, unless its own factor is lower',
-  async (t) => {
-    const config = { 'odradek.internal.topics.min.replicas': '2', 'transaction.state.log.replication.factor': '1' }
-    const broker = await TestBroker.start(t, { config: { ...config, 'transaction.state.log.num.partitions': '1' } })
-    const find = (keyType: number) => broker.send(API_KEY.FIND_COORDINATOR, 4, { keyType, coordinatorKeys: ['a'] })
-    t.equal((await find(0)).coordinators[0]?.errorCode, ErrorCode.COORDINATOR_NOT_AVAILABLE)
-    t.equal((await find(1)).coordinators[0]?.errorCode, ErrorCode.NONE)
-  },
-)

@@ -15,8 +15,8 @@ async function askedFor(t: Test, { brokers, known }: { brokers: number; known: n
     config: {
       'offsets.topic.num.partitions': 50,
       'offsets.topic.replication.factor': 3,
-      'odradek.internal.topics.min.replicas': 1,
     },
+    fewestReplicas: () => 1,
     logger: silentLogger,
     image: () => ({ cluster: { brokers: new Map(Array.from({ length: known }, (_, id) => [id, {}])) } }),
     createTopic: async ({ replicationFactor }: { replicationFactor: number }) => {

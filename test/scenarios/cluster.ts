@@ -5,6 +5,7 @@ import { API_KEY, type ApiKey, type ApiOf } from '../../protocol/api/index.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../../src/metadata/image.ts'
 import { PeerError, type SendOptions } from '../../src/net/peer.ts'
 import type { SaslClientAuthenticator } from '../../src/net/sasl-client-authenticator.ts'
+import { factorsFor } from '../../src/node/config/internal-replicas.ts'
 import type { NodeComponents } from '../../src/node/node-components.ts'
 import { decodeBatches, type MetadataBatch } from '../../src/quorum/batches.ts'
 import type { Partition } from '../../src/replica/partition.ts'
@@ -50,6 +51,8 @@ export interface ClusterSpec {
   /** If true, the quorum is dynamic (KIP-853): its voter set is stored in the metadata log and can be changed. */
   readonly dynamic?: boolean
   readonly config?: Config
+  /** By default, fewer than three brokers get the replication factors for their internal topics. */
+  readonly statesFactors?: boolean
   /** Additional settings of one node. */
   readonly nodeConfig?: (id: number) => Config
   /** The topics to create. The default is `t`, with one partition on brokers 1, 2 and 3. */
@@ -86,6 +89,7 @@ export class ScenarioCluster {
       'controller.listener.names': 'CONTROLLER',
       'log.dirs': '/data',
       'default.replication.factor': String(Math.min(3, brokers)),
+      ...(brokers < 3 && spec.statesFactors !== false && factorsFor(brokers)),
       'min.insync.replicas': '2',
       'offsets.topic.num.partitions': '1',
       'auto.create.topics.enable': 'false',

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { HostPort } from '../../src/base/network.ts'
+import { factorsFor } from '../../src/node/config/internal-replicas.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { Program, ready, run } from '../node/broker-process.ts'
 import { reservePort } from '../ports.ts'
@@ -299,6 +300,7 @@ export class Nodes {
       ...(roles.includes('controller') ? [`CONTROLLER://${host}:${controller}`] : []),
       ...(this.#options.listener === undefined ? [] : [this.#options.listener]),
     ]
+    const brokers = this.#options.roles.filter((of) => of.includes('broker')).length
     const properties = {
       'process.roles': roles.join(','),
       'node.id': String(id),
@@ -309,6 +311,7 @@ export class Nodes {
       listeners: listeners.join(','),
       'controller.listener.names': 'CONTROLLER',
       'log.dirs': join(this.dir, `node-${id}`),
+      ...(brokers < 3 && factorsFor(brokers)),
       ...this.#options.config,
       ...this.#options.configOf?.(listeners.join(','), id),
     }

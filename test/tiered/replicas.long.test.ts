@@ -87,8 +87,8 @@ t.test("a follower that does not see the leader's objects keeps its segments", a
   await topic.offloaded(2)
 })
 
-t.test('uploads wait for odradek.internal.topics.min.replicas brokers', async (t) => {
-  const topic = await tiered(t, { config: { 'odradek.internal.topics.min.replicas': '2' } })
+t.test('uploads wait for as many brokers as the offsets topic needs', async (t) => {
+  const topic = await tiered(t, { config: { 'offsets.topic.replication.factor': '2' } })
   await topic.write(numbered(0, 4))
   await topic.rounds()
   t.match(topic.tiering.status(), [{ remoteBytes: 0, lastError: /cannot create __remote_log_metadata/ }])

@@ -14,7 +14,9 @@
 {{- define "odradek.defaultConfig" -}}
 default.replication.factor: {{ min 3 .Values.voters }}
 min.insync.replicas: {{ min 2 .Values.voters }}
-odradek.internal.topics.min.replicas: {{ min 3 .Values.voters }}
+offsets.topic.replication.factor: {{ min 3 .Values.voters }}
+transaction.state.log.replication.factor: {{ min 3 .Values.voters }}
+share.coordinator.state.topic.replication.factor: {{ min 3 .Values.voters }}
 odradek.port.check.delay.ms: -1
 {{- if and .Values.logins.secret .Values.logins.acls }}
 authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer

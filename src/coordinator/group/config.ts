@@ -77,7 +77,7 @@ export const groupConfig = configTable({
   'offsets.topic.replication.factor': short({
     default: 3,
     min: 1,
-    doc: 'Replicas of the offsets topic, at most the number of brokers when it is created.',
+    doc: 'Replicas of the offsets topic. Its creation waits for that many brokers, except in development and on a single node that sets no factor.',
   }),
   'offsets.topic.num.partitions': int({
     default: 50,

@@ -40,7 +40,7 @@ export const shareConfig = configTable({
   'share.coordinator.state.topic.replication.factor': short({
     default: 3,
     min: 1,
-    doc: 'Replicas of the share state topic, at most the number of brokers when it is created.',
+    doc: 'Replicas of the share state topic. Its creation waits for that many brokers, except in development and on a single node that sets no factor.',
   }),
   'share.coordinator.state.topic.segment.bytes': int({
     default: 104857600,

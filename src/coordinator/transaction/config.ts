@@ -33,7 +33,7 @@ export const transactionConfig = configTable({
   'transaction.state.log.replication.factor': short({
     default: 3,
     min: 1,
-    doc: 'Replicas of the transaction topic, at most the number of brokers when it is created.',
+    doc: 'Replicas of the transaction topic. Its creation waits for that many brokers, except in development and on a single node that sets no factor.',
   }),
   'transaction.state.log.min.isr': int({
     default: 2,

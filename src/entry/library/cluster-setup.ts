@@ -3,6 +3,7 @@ import { loopbackHost } from '../../base/loopback.ts'
 import { formatHostPort, formatShifted, parseListeners } from '../../net/listener.ts'
 import { type ClusterLayout, isOwnController, nodeIdsOf } from '../../node/config/cluster-layout.ts'
 import { type BrokerConfig, ConfigError, resolveConfig } from '../../node/config/config.ts'
+import { factorsFor } from '../../node/config/internal-replicas.ts'
 import { type NodeSetup, type StartOptions, setUp, storageArguments } from '../../node/config/options.ts'
 import { PROFILE_KEY } from '../../node/config/profiles.ts'
 import { movedAdminListeners } from '../../node/metrics/admin-server.ts'
@@ -23,7 +24,7 @@ export const NODE_LISTENER = 'NODES'
 /** The default replication factor. In a cluster with fewer brokers than this, the default is the number of brokers. */
 const DEFAULT_REPLICATION_FACTOR = 3
 /** Voters in the user's configuration would be other processes, and the nodes of this cluster form their own quorum. */
-const NO_VOTERS = { 'controller.quorum.voters': '', 'controller.quorum.bootstrap.servers': '' }
+export const NO_VOTERS = { 'controller.quorum.voters': '', 'controller.quorum.bootstrap.servers': '' }
 
 export interface ClusterSetup extends ClusterLayout {
   /** Directory with one subdirectory for each node. */
@@ -94,9 +95,13 @@ export function nodeSetup(setup: ClusterSetup, common: BrokerConfig, member: Mem
       [PROFILE_KEY]: resolveConfig({ ...options, flags: own }).values[PROFILE_KEY]!,
     }),
   }
-  // The replication factor set here is only a default. A flag, an environment variable or the user's configuration file
-  // overrides the value.
-  const file = { 'default.replication.factor': String(Math.min(brokers, DEFAULT_REPLICATION_FACTOR)), ...options.file }
+  // The replication factors set here are only defaults. A flag, an environment variable or the user's configuration file
+  // overrides them.
+  const file = {
+    'default.replication.factor': String(Math.min(brokers, DEFAULT_REPLICATION_FACTOR)),
+    ...(brokers < DEFAULT_REPLICATION_FACTOR && common[PROFILE_KEY] === 'production' && factorsFor(brokers)),
+    ...options.file,
+  }
   const made = setUp({ ...options, file, flags, dataDir: nodeDirectory(setup.dataDir, id), logLevel })
   return {
     ...(setup.advertisesAddress ? withLoopbackAddress(made) : made),

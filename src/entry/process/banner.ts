@@ -23,7 +23,7 @@ export function banner(node: Node, own: NodeAddresses, data: DataDirs, children:
           : ''),
     ),
     dataLine(data),
-    profileLine(node),
+    `profile: ${node.profile}`,
     ...clientLines(data),
     ...addressLine('schemaRegistry', [own]),
     ...addressLine('metrics', [own]),
@@ -46,7 +46,7 @@ export function clusterBanner(first: Node, nodes: readonly NodeAddresses[], data
     ...addressLine('bootstrap', nodes),
     ...(controllers.length === 0 ? [] : [`controllers: ${controllers.join(', ')}`]),
     dataLine(data),
-    profileLine(first),
+    `profile: ${first.profile}`,
     ...clientLines(data),
     ...addressLine('schemaRegistry', nodes),
     ...addressLine('metrics', nodes),
@@ -59,9 +59,6 @@ const text = (lines: readonly string[]): string => `${lines.join('\n')}\nready i
 
 const dataLine = ({ temporary, dataDirs }: DataDirs): string =>
   `data: ${temporary ? 'a temporary directory, removed at exit (keep it with --data-dir)' : dataDirs.join(', ')}`
-
-const profileLine = ({ profile }: Node): string =>
-  `profile: ${profile}${profile === 'development' ? ' (for a deployment, give --profile production)' : ''}`
 
 const clientLines = ({ clientDir }: DataDirs): string[] =>
   clientDir === undefined

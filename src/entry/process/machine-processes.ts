@@ -7,6 +7,7 @@ import { PROFILE_KEY } from '../../node/config/profiles.ts'
 import { withContainerDefaults } from '../docker/container/defaults.ts'
 import { banner } from './banner.ts'
 import { ChildNodes, type ChildOrder, type ChildReport } from './child-nodes.ts'
+import { requireDataDir } from './lasting-data.ts'
 import { attend } from './narrator/attend.ts'
 import { announce, type ProcessOptions, runNode, serveHealthCheck } from './process.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
@@ -24,7 +25,9 @@ const loggerOf = ({ logLevel, logFormat, config }: NodeSetup) =>
 export async function startProcesses(options: ProcessOptions, count: number): Promise<void> {
   const end = new ProcessShutdown(options)
   const inProduction = { ...options, file: { [PROFILE_KEY]: 'production', ...options.file } }
-  const { first, others, unused } = machineNodes(withContainerDefaults(inProduction, false), count)
+  const completed = withContainerDefaults(inProduction, false)
+  const { first, others, unused } = machineNodes(completed, count)
+  requireDataDir(completed)
   const { clientDir, backup, formats } = options
   const logger = loggerOf(first)
   for (const warning of first.config.warnings) logger.warn(warning)

@@ -24,8 +24,10 @@ import { withContainerDefaults } from '../docker/container/defaults.ts'
 import { inContainer, withExtraPorts } from '../docker/container/network.ts'
 import { awaitedLogLines, noteListener } from '../docker/container/readiness.ts'
 import { Cluster } from '../library/cluster.ts'
+import { NO_VOTERS } from '../library/cluster-setup.ts'
 import { banner, clusterBanner } from './banner.ts'
 import { halt, NO_ROOM } from './halt.ts'
+import { requireDataDir } from './lasting-data.ts'
 import { attend } from './narrator/attend.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
 import { type NodeAddresses, nodeAddresses, reportReady } from './ready-line.ts'
@@ -68,6 +70,7 @@ const controlsLoggerOf = (
 export async function startProcess(options: ProcessOptions): Promise<void> {
   const end = new ProcessShutdown(options)
   const completed = withContainerDefaults(options, false)
+  requireDataDir(completed)
   const plain = setUp(completed)
   const hasOthers = !isWholeCluster(plain)
   const { backup, formats, owned } = options
@@ -193,6 +196,7 @@ async function stopOrHalt(nodes: readonly Node[], stop: () => Promise<void>, fai
 export async function startClusterProcess(options: ProcessOptions & ClusterLayout): Promise<void> {
   const end = new ProcessShutdown(options)
   allowFreeingBuffers()
+  requireDataDir(withContainerDefaults({ ...options, flags: { ...options.flags, ...NO_VOTERS } }, true))
   const { cluster, data, config, logger, start, fail } = await prepareCluster(options)
   fitV8(memoryBytes(config[MEMORY_KEY]))
   const starting = start()

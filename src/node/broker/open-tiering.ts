@@ -56,6 +56,7 @@ export async function openTiering(
       image: () => quorum.loader.image,
       currentImage: () => controller.currentImage(broker.lifecycle.epoch).catch(unanswered),
       topicConfig: (image, topic) => live.effective.topicValues(topicConfig, image, topic),
+      fewestReplicas: (topic) => controller.fewestReplicas(topic),
       async createTopic(topic, options) {
         const { errorCode, errorMessage } = await controller.createTopic({ ...topic, ...options }).catch(unanswered)
         if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS)

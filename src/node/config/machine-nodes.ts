@@ -7,8 +7,10 @@ import { formatShifted } from '../../net/listener.ts'
 import { movedAdminListeners } from '../metrics/admin-server.ts'
 import { isFormatted, metadataDirOf, nodeDirectory, nodesIn } from '../storage/data-dirs.ts'
 import { type BrokerConfig, ConfigError } from './config.ts'
+import { factorsFor } from './internal-replicas.ts'
 import { isBroker, nodeListeners } from './listeners.ts'
 import { type NodeSetup, type StartOptions, setUp } from './options.ts'
+import { topologyOf } from './topology.ts'
 
 /**
  * Nodes on the same machine get ids such as 1, 1001, 2001 and ports such as 9092, 9192, 9292. The gaps leave room for
@@ -40,7 +42,9 @@ export function machineNodes(options: StartOptions, count: number): MachineNodes
   const configured = setUp(options)
   check(configured)
   const { values } = configured.config
-  const { environment = {}, file = {}, scramUsers, warnings = [] } = options
+  const { environment = {}, scramUsers, warnings = [] } = options
+  // The first node must not take itself for the whole cluster while the others still start.
+  const file = { ...(topologyOf(values) !== 'has-others' && count > 1 && factorsFor(count)), ...options.file }
   const { logLevel, logFormat, temporary, topics } = configured
   const bytesOfEach = Math.max(LEAST_MEMORY_BYTES, Math.floor(memoryBytes(values[MEMORY_KEY]) / count))
   const nodes = Array.from({ length: count }, (_, place): StartOptions => {

@@ -91,7 +91,8 @@ export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRe
     heldBytes: () => registry.heldBytes,
     async prepare(schemas, isComplete) {
       try {
-        if (isComplete) await topic.prepare()
+        if (isComplete && topic.hasBrokers) await topic.prepare()
+        if (!isComplete && schemas.length > 0) await topic.awaitBrokers()
         await registry.registerAll(schemas)
       } catch (cause) {
         throw cause instanceof RegistryError ? new ConfigError(cause.message, { cause }) : cause

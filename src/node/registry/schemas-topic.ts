@@ -17,6 +17,7 @@ import { confirmEpoch } from './confirm-epoch.ts'
 const REQUEST_MS = 3000
 const PRODUCE_VERSION = 13
 const REPLICATION_FACTOR = 3
+const OTHER_BROKERS_MS = 60_000
 /**
  * The size limit of a record batch in the `_schemas` topic. It is large enough for the largest schema, and for the
  * tombstones of a subject with many versions.
@@ -85,9 +86,23 @@ export class NodeSchemasTopic implements SchemasTopic {
     )
   }
 
+  /** Whether the topic exists, or the cluster has the brokers for it. */
+  get hasBrokers(): boolean {
+    return this.#topic !== undefined || this.#image.cluster.brokers.size >= this.#replicationFactor
+  }
+
+  /** Resolves when `hasBrokers` holds, or after a minute. */
+  async awaitBrokers(): Promise<void> {
+    if (!this.hasBrokers) await this.#components.client.awaitBrokers(this.#replicationFactor, OTHER_BROKERS_MS)
+  }
+
+  get #replicationFactor(): number {
+    const fewest = this.#components.client.fewestReplicas(SCHEMAS_TOPIC)
+    return Math.min(REPLICATION_FACTOR, Math.max(fewest, this.#image.cluster.brokers.size))
+  }
+
   async #create(): Promise<void> {
-    const fewest = this.#options.live.values['odradek.internal.topics.min.replicas']
-    const replicationFactor = Math.min(REPLICATION_FACTOR, Math.max(fewest, this.#image.cluster.brokers.size))
+    const replicationFactor = this.#replicationFactor
     const configs = {
       'cleanup.policy': 'compact',
       'compression.type': 'producer',

@@ -60,9 +60,9 @@ export class MetadataTopic {
 
   /** @param id is given by a restore */
   async create(id?: string): Promise<void> {
-    const { cluster, topicSettings, config } = this.#ports
+    const { cluster, topicSettings } = this.#ports
     if (this.#topic !== undefined) return
-    const brokerCount = Math.max(config['odradek.internal.topics.min.replicas'], cluster.image().cluster.brokers.size)
+    const brokerCount = Math.max(cluster.fewestReplicas(REMOTE_METADATA_TOPIC), cluster.image().cluster.brokers.size)
     const topic = topicToCreate(topicSettings, brokerCount)
     const configs = id === undefined ? topic.configs : [...topic.configs, { name: RESTORED_AS, value: `${id}:0` }]
     this.#creating ??= cluster.createTopic({ ...topic, configs }).finally(() => {

@@ -9,7 +9,7 @@ export const topicSettings = configTable({
   'remote.log.metadata.topic.replication.factor': int({
     default: null,
     min: 1,
-    doc: 'Unset: one on each broker, up to 3.',
+    doc: 'Unset: one on each broker, up to 3, and no fewer than the offsets topic gets.',
   }),
   'remote.log.metadata.topic.min.isr': int({ default: null, min: 1, doc: 'Unset: 2 from 3 replicas on, else 1.' }),
   'remote.log.metadata.topic.retention.ms': long({

@@ -64,6 +64,7 @@ t.test('the summary that a node prints at startup', async (t) => {
       'controller.listener.names': 'CONTROLLER',
       listeners: 'CONTROLLER://localhost:0',
       'controller.quorum.bootstrap.servers': 'localhost:1',
+      'log.dirs': t.testdir(),
     }
     const args = Object.entries(settings).flatMap(([key, value]) => ['-c', `${key}=${value}`])
     const { program } = await ready(new Program({ args: ['start', ...args] }))

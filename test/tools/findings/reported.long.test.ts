@@ -120,7 +120,11 @@ t.test('an assignor that leaves out a partition is reported', async (t) => {
 
 // https://github.com/tulios/kafkajs/issues/1481
 t.test('a consumer that never finds its coordinator is reported', async (t) => {
-  const { broker } = await start(t, { orders: {} }, { config: { 'odradek.internal.topics.min.replicas': 3 } })
+  const { broker } = await start(
+    t,
+    { orders: {} },
+    { profile: 'production', config: { 'offsets.topic.replication.factor': 3 } },
+  )
   await every(broker, '10s', 10, () => consume(t, impatient(broker), 'orders', NO_RESTART))
   await says(t, broker, /client-refused: .*COORDINATOR_NOT_AVAILABLE.*internal topic/)
 })

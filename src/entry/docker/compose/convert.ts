@@ -3,6 +3,7 @@
 import { COMMAND_VARIABLES } from '../container/variables.ts'
 import { clustersOf, servingBrokers } from './clusters.ts'
 import { leaveDebezium } from './debezium.ts'
+import { stateFactors } from './quorum.ts'
 import { isRedpandaCluster, leaveRedpanda, REDPANDA_REMARK } from './redpanda.ts'
 import { followSuccessors, removeUnusedVolumes } from './references.ts'
 import { namesOf, Report } from './report.ts'
@@ -85,6 +86,7 @@ export class Conversion {
     if (this.#having('zookeeper').length > 0) blockUnknownMembers(brokers, report)
     for (const nodes of clusters) if (nodes.every(usesZooKeeper)) leaveZooKeeper(nodes, this.#kept(), report)
     const serving = clusters.map(servingBrokers).filter((nodes) => nodes.length > 0)
+    for (const nodes of clusters) if (nodes.length > 1) stateFactors(servingBrokers(nodes), report)
     if (serving.length === 1) for (const service of this.#having('tools')) askBroker(service, serving[0]!, report)
     this.#takeOver(serving)
     if (hadZooKeeper) this.#removeZooKeepers()

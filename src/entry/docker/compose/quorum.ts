@@ -1,5 +1,6 @@
 // This file turns brokers that shared a ZooKeeper into one KRaft cluster.
 import { randomBytes } from 'node:crypto'
+import { factorsFor } from '../../../node/config/internal-replicas.ts'
 import {
   addListener,
   CONTROLLER,
@@ -44,6 +45,24 @@ export function formQuorum(brokers: readonly Service[], all: readonly Service[],
   if (needsLogin) addLogin(brokers, listener, report)
   for (const service of new Set([...voters, ...startedBefore(voters, all)]))
     awaitOnlyStart(service, brokers, 'no broker is healthy before a majority of the controllers runs', report)
+}
+
+/**
+ * Some images default to one replica for internal topics. Here they would wait for three brokers, which a smaller cluster
+ * never has. Brokers that run only with a profile do not count.
+ */
+export function stateFactors(brokers: readonly Service[], report: Report): void {
+  const steady = brokers.filter((broker) => brokers.every((other) => runsWhenever(broker, other)))
+  const count = Math.max(1, steady.length)
+  if (count >= 3) return
+  const completed = new Set<Service>()
+  for (const [key, factor] of Object.entries(factorsFor(count)))
+    for (const broker of brokers.filter((one) => one.setting(key) === undefined && !one.hasUnreadSettings)) {
+      broker.set(key, factor)
+      completed.add(broker)
+    }
+  if (completed.size > 0)
+    report.add('changed', [...completed], `internal topics without a replication factor get ${count} instead of 3`)
 }
 
 /** With ZooKeeper a broker serves alone, so a broker that may start late or never must not be needed for a majority. */
