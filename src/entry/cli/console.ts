@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import type { Argv } from 'yargs'
 import { isLoopback, loopbackHost } from '../../base/loopback.ts'
 import { createSystem } from '../../base/system/create-system.ts'
@@ -53,6 +54,12 @@ async function serve(args: ArgumentsOf<typeof options>): Promise<void> {
   const { servers, security, timeoutMs } = bootstrap
   const registry = registryAt(args)
   const formats = await statedFormatsOf(args)
+  const holdsCredentials =
+    security.login !== undefined ||
+    security.tls?.context().key !== undefined ||
+    (registry !== undefined && registryClient(args).hasLogin)
+  const token =
+    holdsCredentials && login === undefined && password === null ? randomBytes(24).toString('hex') : undefined
   const stop = stopSignal()
   const { url, close } = await openConsole({
     at: { host, port },
@@ -65,13 +72,14 @@ async function serve(args: ArgumentsOf<typeof options>): Promise<void> {
       timeoutMs,
     },
     password,
+    token,
     isReadOnly: readOnly,
     registry,
     registryUrl: registry && registryClient(args).shownUrl,
     formats,
     controlled: undefined,
   })
-  process.stdout.write(`console: ${url}\n`)
+  process.stdout.write(`console: ${url}${token ? `/#/?token=${token}` : ''}\n`)
   // The console's HTTP server and its timers do not keep the process alive. Without this interval, the process could
   // exit before it receives a signal.
   const keepAlive = setInterval(() => {}, KEEP_ALIVE_MS)

@@ -1,13 +1,33 @@
-import { allOf, basicLogin, type Login, localHost, loginOf, sameOrigin } from '../../http/guards.ts'
+import { allOf, basicLogin, bearerToken, type Login, localHost, loginOf, sameOrigin } from '../../http/guards.ts'
 import { type Guard, HttpError, type HttpRequest } from '../../http/routes.ts'
 import { ACL_CODES } from '../../metadata/acls.ts'
+import type { Client } from '../client/client.ts'
 import { clusterOperations } from '../client/cluster-info.ts'
+import { LOGGED_OUT } from './logged-out.ts'
 import { passwordGuard } from './password-guard.ts'
 import { type NodeImages, rightsOf } from './rights.ts'
 import { isOverloaded, isWrongLogin, keyOf, Sessions, type Target } from './sessions.ts'
 
 const REALM = 'Odradek console'
 const MAX_OPERATORS = 100
+const LOCAL_ONLY = 'A console without a login answers only to localhost. For other names, set odradek.console.password.'
+const NEEDS_TOKEN =
+  'This console needs its token. Open the URL that odradek console has printed, or send the header "Authorization: Bearer TOKEN".'
+
+const isLoggedOut = ({ user, password }: Login): boolean => user === LOGGED_OUT.user && password === LOGGED_OUT.password
+
+/**
+ * A browser forgets a password only for another one that a server has accepted. So this guard refuses all but a login
+ * that is good for nothing else.
+ */
+export const logOutGuard: Guard = allOf(sameOrigin, basicLogin(REALM, isLoggedOut))
+
+export interface Secrets {
+  /** The console's own password, which is used if the cluster has no SASL logins. */
+  readonly password: string | null
+  /** Keeps the other accounts of this machine from a console that has neither users nor a password. */
+  readonly token?: string | undefined
+}
 
 /**
  * Authenticates users of the web console, and decides who may use its test controls, such as stopping a node. With
@@ -17,6 +37,9 @@ const MAX_OPERATORS = 100
 export class Access {
   readonly sessions: Sessions
   readonly guard: Guard
+  /** The guard of the page's files. They need no token, since it is the page that sends the token. */
+  readonly fileGuard: Guard
+  readonly #isBesideBroker: boolean
   readonly #hasUsers: boolean
   /**
    * A cache of the users that were authorized to stop and start nodes. Authorization needs a running broker, so without
@@ -26,17 +49,14 @@ export class Access {
   readonly #operators = new Map<string, string>()
   readonly #images: () => NodeImages
 
-  constructor(target: Target, password: string | null, images: () => NodeImages = () => []) {
+  constructor(target: Target, { password, token }: Secrets, images: () => NodeImages = () => []) {
     this.#images = images
     this.sessions = new Sessions(target)
     this.#hasUsers = target.mechanisms.length > 0
-    const others =
-      password === null
-        ? localHost(
-            'A console without a login answers only to localhost. For other names, set odradek.console.password.',
-          )
-        : passwordGuard(REALM, password, target.system.clock)
-    this.guard = allOf(sameOrigin, this.#hasUsers ? basicLogin(REALM, (login) => this.#isValid(login)) : others)
+    this.#isBesideBroker = target.isBesideBroker ?? false
+    const others = password === null ? localHost(LOCAL_ONLY) : passwordGuard(REALM, password, target.system.clock)
+    this.fileGuard = allOf(sameOrigin, this.#hasUsers ? basicLogin(REALM, (login) => this.#isValid(login)) : others)
+    this.guard = token === undefined ? this.fileGuard : allOf(this.fileGuard, bearerToken(token, NEEDS_TOKEN))
   }
 
   /**
@@ -47,9 +67,20 @@ export class Access {
     return this.#hasUsers ? loginOf(request) : undefined
   }
 
+  /** Returns a client that has logged in since the nodes of this process last saw the user's password change. */
+  clientOf(login: Login | undefined): Promise<Client> {
+    return this.sessions.clientOf(login, 'brokers', login && rightsOf(login.user, this.#images()).version)
+  }
+
+  /** A console outside of a broker cannot see that a password has changed, so it logs in anew before each change. */
+  async beforeChange(login: Login | undefined): Promise<void> {
+    if (!this.#isBesideBroker) await this.sessions.verify(login)
+  }
+
   async #isValid(login: Login): Promise<boolean> {
+    if (isLoggedOut(login)) return false
     try {
-      await this.sessions.clientOf(login)
+      await this.clientOf(login)
       return true
     } catch (error) {
       if (isWrongLogin(error)) this.#operators.delete(keyOf(login))
@@ -71,8 +102,7 @@ export class Access {
     if (login === undefined) return true
     const { digest, isKnownToAll } = rightsOf(login.user, this.#images())
     if (!isKnownToAll) return this.#isStillOperator(login)
-    const operations = await this.sessions
-      .clientOf(login, 'brokers', digest)
+    const operations = await this.clientOf(login)
       .then(clusterOperations)
       .catch((error) => {
         if (isOverloaded(error) || isWrongLogin(error)) throw error

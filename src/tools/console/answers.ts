@@ -14,6 +14,7 @@ export const About = object({
   version: text,
   bootstrapServers: text,
   user: orNull(text),
+  hasLogin: doc(boolean, 'Whether the console asks for a user and a password.'),
   isReadOnly: boolean,
   hasControls: boolean,
   hasNodeControls: boolean,

@@ -38,6 +38,9 @@ export interface RouteOptions {
 
 export type ConsoleEndpoint = Endpoint<Call> & RouteOptions
 
+export const changes = ({ method, onlyReads }: RouteOptions & { readonly method: string }): boolean =>
+  method !== 'GET' && !onlyReads
+
 /** Defines a JSON route below /api. */
 export const endpoint = endpointsOf<Call, RouteOptions>()
 

@@ -26,8 +26,8 @@ const KEY = 'odradek.console.listener'
  *
  * @param running returns the nodes of this process that are up. All nodes must be up when the console opens, because
  *   the console reads their addresses only once. Later, nodes may stop and restart at the same address.
- * @param images returns each node's copy of the cluster metadata. The console uses it to check a user's permissions
- *   while no broker is up to answer. It can be left out if the nodes are never stopped.
+ * @param images returns each node's copy of the cluster metadata, also while the node is down. The console uses it to
+ *   notice that a user's password or permissions have changed. It can be left out if the nodes are never stopped.
  * @throws ConfigError if the console's settings are invalid or unsafe
  * @throws NetworkError if the console cannot listen on its address
  */
@@ -36,7 +36,7 @@ export async function openNodeConsole(
   running: () => readonly Node[],
   controlled: Controlled | undefined,
   stated: StatedFormats | undefined,
-  images?: () => NodeImages,
+  images = (): NodeImages => imagesOf(running()).map((image) => ({ image, isRunning: true })),
 ): Promise<OpenConsole> {
   const at = parseHttpAddress(config[KEY]!)!
   const nodes = running()
@@ -64,7 +64,7 @@ export async function openNodeConsole(
     schemas: registry && (() => registry().lookup),
     listener: own,
     tls: target.security.tls,
-    metadataVersion: metadataVersion(() => running().flatMap(({ components }) => components?.loader.image ?? [])),
+    metadataVersion: metadataVersion(() => imagesOf(running())),
   })
   return openConsole({
     at,
@@ -86,6 +86,8 @@ export async function openNodeConsole(
     throw error
   })
 }
+
+const imagesOf = (nodes: readonly Node[]) => nodes.flatMap(({ components }) => components?.loader.image ?? [])
 
 const hasScram = ({ components }: Node, name: string, mechanism: ScramMechanism): boolean =>
   components?.loader.image.security.scram.has(scramKey({ name, mechanism: SCRAM_NUMBER[mechanism] })) ?? false

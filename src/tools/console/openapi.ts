@@ -30,7 +30,7 @@ const ABOUT = { method: 'GET', path: '/api/about', doc: 'Returns what this conso
 
 const FAILURES = {
   400: 'The request is wrong, or a broker has refused it.',
-  401: 'The console has a login, and the request lacks it.',
+  401: 'The console has a login or a token, and the request lacks it.',
   403: 'The request comes from another site, the console is read-only, or the ACLs of the login forbid it.',
   404: 'There is no such topic, record, group or subject.',
   413: 'The body has too many bytes or too many JSON values, or the record is too large for the console.',

@@ -42,3 +42,19 @@ function textOf(error: Error): string {
 
 export const failure = (error: Error, otherwise: number): Reply =>
   jsonReply({ error: textOf(error) }, statusOf(error, otherwise))
+
+/** Returns what a browser shows in place of the console, as after a refused login. */
+export function failurePage(error: Error): Reply {
+  const status = statusOf(error, 500)
+  const [text, again] =
+    status === 401 ? ['You are not logged in.', 'Log in'] : ['The console is not available.', 'Try again']
+  const reason = textOf(error)
+    .replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase())
+    .replace(/[&<>]/g, (sign) => `&#${sign.charCodeAt(0)};`)
+  const head = '<meta name="viewport" content="width=device-width"><meta name="color-scheme" content="light dark">'
+  return {
+    status,
+    type: 'text/html; charset=utf-8',
+    body: `<!doctype html><html lang="en">${head}<title>Odradek</title><main><h1>${text}</h1><p>${reason}</p><p><a href="">${again}</a></p></main></html>\n`,
+  }
+}

@@ -16,6 +16,8 @@ export interface Rights {
    * seen the change may make wrong authorization decisions.
    */
   readonly isKnownToAll: boolean
+  /** Changes whenever a running node learns of such a change. A login from before that proves nothing. */
+  readonly version: string
 }
 
 /**
@@ -26,7 +28,8 @@ export function rightsOf(user: string, nodes: NodeImages): Rights {
   const newestFirst = nodes.toSorted((one, other) => other.image.offset - one.image.offset)
   const digests = newestFirst.map(({ image }) => digestOf(user, image))
   const [digest = ''] = digests
-  return { digest, isKnownToAll: newestFirst.every(({ isRunning }, at) => !isRunning || digests[at] === digest) }
+  const running = [...new Set(digests.filter((_, at) => newestFirst[at]!.isRunning))].sort()
+  return { digest, isKnownToAll: running.every((one) => one === digest), version: running.join() }
 }
 
 /**

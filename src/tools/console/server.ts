@@ -11,15 +11,15 @@ import { withNearestTopic } from '../client/missing-topic.ts'
 import { controlRoute } from '../controls/http/http-controls.ts'
 import type { Controlled } from '../controls/http/http-routes.ts'
 import type { StatedFormats } from '../records/stated-formats.ts'
-import { Access } from './access.ts'
+import { Access, logOutGuard, type Secrets } from './access.ts'
 import type { About } from './answers.ts'
 import { controllerView } from './controller-view.ts'
-import type { ConsoleEndpoint } from './endpoint.ts'
+import { type ConsoleEndpoint, changes } from './endpoint.ts'
 import { fileRoutes } from './files.ts'
 import type { OpenConsole } from './open.ts'
 import { CONTROLS, consoleOpenApi } from './openapi.ts'
 import type { Registry } from './registry.ts'
-import { answer, failure } from './replies.ts'
+import { answer, failure, failurePage } from './replies.ts'
 import type { NodeImages } from './rights.ts'
 import { ENDPOINTS } from './routes/index.ts'
 import { serdesOf } from './serdes.ts'
@@ -28,13 +28,9 @@ import type { RouteThread } from './thread/route-thread.ts'
 
 const MAX_BODY_BYTES = 1024 * 1024
 
-export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'> {
+export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'>, Secrets {
   readonly at: HttpAddress
   readonly target: Target
-  /**
-   * The console's own password, which is used if the cluster has no SASL logins. Null means that there is no password.
-   */
-  readonly password: string | null
   readonly isReadOnly: boolean
   /**
    * Returns the schema registry. The console calls this function for each HTTP request and does not keep the result,
@@ -62,25 +58,34 @@ export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'> {
  * page has not been built.
  */
 export async function openConsole(options: ConsoleOptions): Promise<OpenConsole> {
-  const { at, key, tls, target, password, isReadOnly, controlled } = options
-  const access = new Access(target, password, options.images)
+  const { at, key, tls, target, isReadOnly, controlled } = options
+  const access = new Access(target, options, options.images)
   const unlessReadOnly = (route: Route, onlyReads = false): Route =>
-    isReadOnly && route.method !== 'GET' && !onlyReads ? { ...route, run: refuseChange } : route
+    isReadOnly && changes({ ...route, onlyReads }) ? { ...route, run: refuseChange } : route
   const controls: RouteTable = {
     routes: controlled ? CONTROLS.map((control) => unlessReadOnly(controlRoute(control, controlled))) : [],
     guard: allOf(access.guard, access.controlsGuard),
     failure: (error) => failure(error, 400),
   }
   const files = fileRoutes()
+  const start: RouteTable = {
+    routes: files.filter(({ path }) => path === '/'),
+    guard: access.fileGuard,
+    failure: failurePage,
+  }
   // A browser sends Origin for a module script, and it differs from a Host that a proxy has rewritten.
-  const script: RouteTable = {
-    routes: files.filter(({ path }) => path.endsWith('.js')),
-    guard: (request) => access.guard({ ...request, headers: { ...request.headers, origin: undefined } }),
+  const parts: RouteTable = {
+    routes: files.filter(({ path }) => path !== '/'),
+    guard: (request) => access.fileGuard({ ...request, headers: { ...request.headers, origin: undefined } }),
+    failure: (error) => failure(error, 500),
+  }
+  const logOut: RouteTable = {
+    routes: [{ method: 'GET', path: '/logout', run: () => answer({}) }],
+    guard: logOutGuard,
     failure: (error) => failure(error, 500),
   }
   const pages: RouteTable = {
     routes: [
-      ...files,
       { method: 'GET', path: '/openapi.json', run: () => jsonReply(consoleOpenApi(VERSION)) },
       { method: 'GET', path: '/api/about', run: async (request) => answer(await about(options, access, request)) },
       ...ENDPOINTS.map((each) => unlessReadOnly(routeOf(each, options, access), each.onlyReads)),
@@ -89,7 +94,7 @@ export async function openConsole(options: ConsoleOptions): Promise<OpenConsole>
     hasAllPaths: true,
     failure: (error) => failure(error, 500),
   }
-  const server = await openHttpServer({ at, key, tls, tables: [controls, script, pages] })
+  const server = await openHttpServer({ at, key, tls, tables: [controls, start, parts, logOut, pages] })
   const close = async () => {
     await server.close()
     await Promise.all([access.sessions.close(), options.thread?.close()])
@@ -108,6 +113,7 @@ async function about(options: ConsoleOptions, access: Access, request: HttpReque
     version: VERSION,
     bootstrapServers: target.servers.map(formatHostPort).join(),
     user: access.loginOf(request)?.user ?? null,
+    hasLogin: target.mechanisms.length > 0 || options.password !== null,
     isReadOnly,
     hasControls,
     hasNodeControls: hasControls && controlled.members !== undefined,
@@ -136,7 +142,8 @@ function routeOf(endpoint: ConsoleEndpoint, options: ConsoleOptions, access: Acc
       const login = access.loginOf(request)
       if (thread && endpoint.readsAll)
         return thread.run({ path: endpoint.path, topic, input, login, mechanism: access.sessions.mechanismOf(login) })
-      const client = await access.sessions.clientOf(login)
+      if (changes(endpoint)) await access.beforeChange(login)
+      const client = await access.clientOf(login)
       const controller = () => access.sessions.clientOf(login, 'controller').then(controllerView)
       try {
         const registry = options.registry?.()

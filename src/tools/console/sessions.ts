@@ -16,7 +16,7 @@ import type { KnownBroker } from '../client/servers.ts'
 const MAX_SESSIONS = 200
 /**
  * The lifetime of the console's Kafka clients. After this time the console must connect and log in again. That makes
- * password changes take effect, and keeps an idle console from holding connections.
+ * a password change on another cluster end a user's reads, and keeps an idle console from holding connections.
  */
 const SESSION_MS = 60_000
 const TIMEOUT_MS = 10_000
@@ -100,6 +100,20 @@ export class Sessions {
       return client
     } catch (error) {
       forget()
+      throw error
+    }
+  }
+
+  /**
+   * Logs in anew, to learn whether a password still holds. If it does not, its cached clients are not used again.
+   * @throws HttpError as `clientOf` does
+   */
+  async verify(login: Login | undefined): Promise<void> {
+    if (login === undefined && this.#target.security.login === undefined) return
+    try {
+      await (await this.#connect(login)).close()
+    } catch (error) {
+      for (const key of this.#current.keys()) if (key.includes(keyOf(login))) this.#current.delete(key)
       throw error
     }
   }

@@ -121,7 +121,7 @@ t.test(
       isSilent ? new Promise(() => {}) : real.network.connect(...args)
     const system = { ...real, network: { ...real.network, connect } }
     const servers = [{ host: '127.0.0.1', port: Number(broker.bootstrapServers.split(':').at(-1)) }]
-    const access = new Access({ system, servers, security: {}, mechanisms: ['PLAIN'] }, null)
+    const access = new Access({ system, servers, security: {}, mechanisms: ['PLAIN'] }, { password: null })
     t.teardown(() => access.sessions.close())
     const request = { method: 'GET', headers: loggedIn('admin:a') } as HttpRequest
     t.ok(await access.mayControl(request))

@@ -19,7 +19,7 @@ export const topicLink = (name: string, query?: Query): string => link('topic', 
 export const groupLink = (id: string): string => link('group', { id })
 export const clientLink = (id: string): string => link('client', { id })
 
-function currentAddress(): Address {
+export function currentAddress(): Address {
   const [, path = '', search] = /^#?\/?([^?]*)\??(.*)$/s.exec(location.hash)!
   return { path, query: Object.fromEntries(new URLSearchParams(search)) }
 }

@@ -1,8 +1,10 @@
 import { createContext } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
 import type { About } from '../answers.ts'
+import { forgetToken, takeToken, tokenHeader, urlOf } from './login.ts'
 import { restMs } from './rest.ts'
 
+const UNAUTHORIZED = 401
 const UNAVAILABLE = 503
 /** If reloading the data takes longer than this, the page marks the data that it shows as outdated. */
 const LATE_MS = 4000
@@ -25,18 +27,22 @@ export class ApiError extends Error {
 
 /** Sends a request to the console's HTTP API, and returns the response. Throws an ApiError if the request fails. */
 export async function call<T>(method: string, path: string, body?: object, signal?: AbortSignal): Promise<T> {
-  const content = body && { headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
-  // Builds an absolute URL from `location.origin`. A relative URL would inherit any password in the page's address, and
-  // `fetch` rejects URLs that contain credentials.
-  const url = new URL(`api/${path}`, location.origin + location.pathname)
+  const token = tokenHeader()
+  const headers = { ...token, ...(body && { 'content-type': 'application/json' }) }
   let response: Response
   let json: unknown
   try {
-    response = await fetch(url, { method, ...content, signal: signal ?? null })
+    response = await fetch(urlOf(`api/${path}`), {
+      method,
+      headers,
+      body: body ? JSON.stringify(body) : null,
+      signal: signal ?? null,
+    })
     json = await response.json()
   } catch {
     throw new ApiError(UNAVAILABLE, 'The console does not answer: its process may have ended.')
   }
+  if (response.status === UNAUTHORIZED) forgetToken(token)
   if (!response.ok) throw new ApiError(response.status, (json as { error: string }).error)
   return json as T
 }
@@ -76,6 +82,8 @@ export function reloadAll(): void {
 }
 
 document.addEventListener('visibilitychange', () => document.hidden || reloadAll())
+takeToken()
+addEventListener('hashchange', () => takeToken() && reloadAll())
 
 /**
  * Loads the data of a route, and reloads it periodically while the page is visible.

@@ -3,6 +3,7 @@ import { useEffect, useRef } from 'preact/hooks'
 import type { About } from '../answers.ts'
 import { link, useAddress } from './address.ts'
 import { AboutContext, useLoad } from './api.ts'
+import { logOut } from './login.ts'
 import { AccessPage } from './pages/access.tsx'
 import { BrokerPage } from './pages/broker.tsx'
 import { ChaosPage } from './pages/chaos.tsx'
@@ -87,6 +88,11 @@ export function App() {
         <div class="about">
           {about.data?.isReadOnly && <span class="tag">Read-only</span>}
           {about.data?.user && <span>Logged in as {about.data.user}</span>}
+          {about.data?.hasLogin && (
+            <button type="button" class="quiet" onClick={logOut}>
+              Log out
+            </button>
+          )}
           <ThemeChoice />
         </div>
       </header>

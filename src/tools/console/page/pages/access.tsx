@@ -1,6 +1,7 @@
+import type { ComponentChildren } from 'preact'
 import type { Acl, Quota, User } from '../../answers.ts'
 import { withQuery } from '../address.ts'
-import { call, useLoad } from '../api.ts'
+import { call, useAbout, useLoad } from '../api.ts'
 import { Action } from '../parts/action.tsx'
 import { Input, Select, type Values } from '../parts/fields.tsx'
 import { Heading, Section, Show } from '../parts/layout.tsx'
@@ -27,7 +28,11 @@ export const AccessPage = () => (
 )
 
 /** Returns a table column that has a button for deleting the item in each row. */
-const removal = <Row,>(what: (row: Row) => string, path: (row: Row) => string): Column<Row> => ({
+const removal = <Row,>(
+  what: (row: Row) => string,
+  path: (row: Row) => string,
+  effect: (row: Row) => ComponentChildren = () => <p>This takes effect at once.</p>,
+): Column<Row> => ({
   name: 'Action',
   style: 'unnamed',
   cell: (row) => (
@@ -38,7 +43,7 @@ const removal = <Row,>(what: (row: Row) => string, path: (row: Row) => string): 
       isDestructive
       run={() => call('DELETE', path(row)).then(() => `Removed ${what(row)}.`)}
     >
-      <p>This takes effect at once.</p>
+      {effect(row)}
     </Action>
   ),
 })
@@ -102,6 +107,15 @@ function Acls() {
   )
 }
 
+const OldLogins = () => (
+  <p>
+    {useAbout().isInBroker
+      ? 'This console refuses the old password at once.'
+      : 'This console refuses changes with the old password at once, and reads within a minute.'}{' '}
+    Kafka clients that are logged in stay connected until they must log in again.
+  </p>
+)
+
 function Users() {
   const loaded = useLoad<User[]>('users')
   const set = (values: Values) => call('POST', 'users', values).then(() => `The password of ${values.name} is set.`)
@@ -109,6 +123,7 @@ function Users() {
     <Action label="Set password" title="Create a user, or change its password" run={set}>
       <Input label="Name" name="name" required />
       <Input label="Password" name="password" type="password" required />
+      <OldLogins />
     </Action>
   )
   return (
@@ -126,6 +141,7 @@ function Users() {
               removal(
                 ({ name }) => `user ${name}`,
                 ({ name }) => withQuery('users', { name }),
+                () => <OldLogins />,
               ),
             ]}
           />
