@@ -31,7 +31,7 @@ export const apiConfig = configTable({
   }),
   'odradek.narrator.enable': boolean({
     default: false,
-    doc: 'Whether the log of the program tells of created topics, of where groups begin, and of each finding once. These lines may quote a record. A broker that a test starts has none.',
+    doc: 'Whether the log of the program tells of created topics, of where groups begin, and of each finding once. A broker that a test starts has none.',
   }),
   'odradek.journal.traffic.enable': boolean({
     default: false,

@@ -1,6 +1,6 @@
 import type { Argv } from 'yargs'
 import { DOCTOR_CLIENT_ID } from '../../clients/identity.ts'
-import { FINDING_KINDS, paragraphOf, published } from '../../tools/findings/finding.ts'
+import { FINDING_KINDS, paragraphOf, published, withoutContents } from '../../tools/findings/finding.ts'
 import { reportText } from '../../tools/findings/report-text.ts'
 import { type ArgumentsOf, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
@@ -76,8 +76,8 @@ async function doctor({
     DOCTOR_CLIENT_ID,
   )
   const { unchecked, failures, refused } = report
-  const [findings, undecided] = [report.findings.map(published), report.undecided?.map(paragraphOf)]
-  const notes = report.notes?.map(paragraphOf)
+  const findings = report.findings.map(withoutContents).map(published)
+  const [undecided, notes] = [report.undecided, report.notes].map((some) => some?.map(withoutContents).map(paragraphOf))
   process.stdout.write(
     json ? `${JSON.stringify({ findings, unchecked, undecided, refused, notes })}\n` : reportText(report),
   )

@@ -98,16 +98,24 @@ export interface Finding extends PublicFinding {
   readonly isNote?: boolean
   /** The rest of the advice: sentences with a command that needs the running cluster. */
   readonly command?: string | undefined
+  /** A line of `evidence` that names a record, and the line with that record's contents, which `published` puts there. */
+  readonly quote?: { readonly line: string; readonly withContents: string } | undefined
 }
 
 /** Returns a text that is equal for the findings of one problem in successive reports. */
 export const identityOf = ({ kind, key, ...of }: Finding): string =>
   JSON.stringify([kind, key ?? [of.nodeId, of.topic, of.partition, of.groupId, of.clientId, of.transactionalId]])
 
-export const published = ({ key, isNote, command = '', ...finding }: Finding): PublicFinding => ({
+/** For logs and for what goes into a bug report, which reach people who may not read the topic. */
+export const withoutContents = (finding: Finding): Finding => ({ ...finding, quote: undefined })
+
+export const published = ({ key, isNote, command = '', quote, ...finding }: Finding): PublicFinding => ({
   ...finding,
+  evidence: finding.evidence.map((line) => (line === quote?.line ? quote.withContents : line)),
   advice: `${finding.advice} ${command}`.trim(),
 })
 
-export const paragraphOf = (finding: Finding): string =>
-  [finding.summary, ...finding.evidence, published(finding).advice].join(' ').trim()
+export function paragraphOf(finding: Finding): string {
+  const { summary, evidence, advice } = published(finding)
+  return [summary, ...evidence, advice].join(' ').trim()
+}

@@ -1,14 +1,27 @@
 import kafkajs, { type Kafka } from 'kafkajs'
 import t, { type Test } from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
+import { FindingLines } from '../../../src/entry/process/narrator/finding-lines.ts'
 import type { TestControls } from '../../../src/tools/controls/controls.ts'
+import { examine } from '../../../src/tools/findings/examine.ts'
 import type { ProducedRecord } from '../../../src/tools/local-cluster/types.ts'
 import { joined } from '../../api/group-harness.ts'
 import { TestBroker } from '../../api/harness.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { until } from '../../until.ts'
 import { start } from '../controls/setup.ts'
-import { committer, consume, doctor, KEEP_SESSIONS, kindsOf, onlyFinding, producerOf, send, values } from './setup.ts'
+import {
+  committer,
+  connect,
+  consume,
+  doctor,
+  KEEP_SESSIONS,
+  kindsOf,
+  onlyFinding,
+  producerOf,
+  send,
+  values,
+} from './setup.ts'
 
 const KEY = 'odradek.findings.repeats.enable'
 
@@ -39,6 +52,23 @@ t.test('a consumer that crashes at one record for the third time is named at onc
     advice: /reset-offsets billing --topic orders:0 --to-offset 3 --execute -b \S+$/,
   })
 })
+
+t.test(
+  'the log and the JSON of doctor name a command in place of the record, which the text of doctor shows',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: { seed: [{ key: 'ann', value: 'card 4111' }] } })
+    for (const _ of [1, 2, 3]) await crash(t, kafka)
+    const command = ['doctor', '-b', broker.bootstrapServers]
+    t.match((await runCommand(command)).stdout, 'the key "ann" and the value "card 4111"')
+    const report = await examine(await connect(t, broker.port))
+    const lines = new FindingLines()
+    const logged = [0, 1].flatMap((nowMs) => lines.take(report, nowMs)).map(({ text }) => text)
+    for (const text of [logged.join(), (await runCommand([...command, '--json'])).stdout]) {
+      t.match(text, /offset 0 of orders-0.*odradek consume orders:0 --offset 0 --max-messages 1/)
+      t.notMatch(text, /\bann\b|card/)
+    }
+  },
+)
 
 t.test('a crash loop at the first record of a group is named too, after any number of looks', async (t) => {
   const { broker, kafka } = await start(t, { orders: { seed: ['oops'] } })

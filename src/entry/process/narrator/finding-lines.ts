@@ -1,4 +1,4 @@
-import { type Finding, identityOf, paragraphOf } from '../../../tools/findings/finding.ts'
+import { type Finding, identityOf, paragraphOf, withoutContents } from '../../../tools/findings/finding.ts'
 import type { Report } from '../../../tools/findings/report.ts'
 
 /** A finding that was gone for this long is told again when it returns. */
@@ -24,9 +24,9 @@ export class FindingLines {
 
   take({ findings, undecided = [], failures }: Report, nowMs: number): Line[] {
     const current = new Map<string, Line>()
-    for (const one of findings)
+    for (const one of findings.map(withoutContents))
       current.set(identityOf(one), { level: 'warn', text: `[${one.kind}] ${paragraphOf(one)}` })
-    for (const one of undecided)
+    for (const one of undecided.map(withoutContents))
       current.set(`undecided ${identityOf(one)}`, { level: 'info', text: `[undecided] ${paragraphOf(one)}` })
     for (const [key, one] of this.#known) {
       if (current.has(key) || (one.isTold && failures.length > 0)) continue

@@ -66,15 +66,14 @@ function findingOf(survey: Survey, all: readonly Abandoned[], first: DecodedReco
   const { groupId, clientId, span } = all[0]!
   const ranges = listed(all.map((one) => `${offsetRange(one.start, one.end)} of ${partitionKey(one.span)}`))
   const setting = settingFor(survey, clientId, 'earliest')
+  const line = `"${survey.client.commands.showRecord(span, first.offset)}" shows the first.`
   return {
     kind: 'missed-records',
     key: [groupId, 'abandoned'],
     severity: 'warning',
     summary: `Group ${groupId} has left ${ranges} uncommitted, and has begun again at the end.`,
-    evidence: [
-      `It had no commit there, so it will not get these records again.`,
-      `The first has ${contentsText(first)}.`,
-    ],
+    evidence: [`It had no commit there, so it will not get these records again.`, line],
+    quote: { line, withContents: `The first has ${contentsText(first)}.` },
     advice: `Either its consumer has failed at one of them, or it was restarted just then: see its log. ${setting} That covers the time before the first commit.`,
     groupId,
     clientId,

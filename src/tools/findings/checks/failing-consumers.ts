@@ -195,9 +195,14 @@ async function unreadCodecs({ client }: Survey, { span, offset }: Suspect, end: 
 
 const placeText = (one: Attempts): string => `offset ${one.record.offset} of ${partitionKey(one)}`
 
-function recordText({ record, codecs }: Attempts): string {
+function quoteOf({ client }: Survey, one: Attempts): NonNullable<Finding['quote']> {
+  const { record, codecs } = one
   const codec = ` It came in a response with ${listed(codecs)} compression, which kafkajs reads only with a codec in CompressionCodecs.`
-  return `That record has ${contentsText(record)}.${codecs.length > 0 ? codec : ''}`
+  const remark = codecs.length > 0 ? codec : ''
+  return {
+    line: `"${client.commands.showRecord(one, record.offset)}" shows that record.${remark}`,
+    withContents: `That record has ${contentsText(record)}.${remark}`,
+  }
 }
 
 const loopText = (one: Attempts): string =>
@@ -206,12 +211,14 @@ const loopText = (one: Attempts): string =>
 function findingOfLoop(survey: Survey, one: Attempts): Finding {
   const { groupId, topic, partition, record, isCommitted } = one
   const standsStill = isAtStandstill(survey, one)
+  const quote = quoteOf(survey, one)
   return {
     kind: 'group-stuck',
     key: [groupId, topic, partition, record.offset],
     severity: 'error',
     summary: `Group ${groupId} keeps coming back to ${placeText(one)}.`,
-    evidence: [`Its consumer ${loopText(one)}.`, recordText(one)],
+    evidence: [`Its consumer ${loopText(one)}.`, quote.line],
+    quote,
     advice: `The consumer fails at this record, or at a later one before it commits${standsStill ? '' : ', or it has paused the partition'}: see its log.`,
     command: standsStill
       ? `To skip the record, stop the consumers and run: ${skipCommand(survey, { ...one, offset: record.offset, isFetched: true })}`
@@ -258,19 +265,17 @@ function findingOfCommits(one: Attempts): Finding {
   }
 }
 
-const doubtAt = (one: Attempts, summary: string, advice: string): Finding => ({
-  kind: 'group-stuck',
-  key: [one.groupId, one.topic, one.partition, one.record.offset],
-  severity: 'warning',
-  summary,
-  evidence: [recordText(one)],
-  advice,
-  groupId: one.groupId,
-})
+function doubtAt(survey: Survey, one: Attempts, summary: string, advice: string): Finding {
+  const { groupId, topic, partition, record } = one
+  const quote = quoteOf(survey, one)
+  const key = [groupId, topic, partition, record.offset]
+  return { kind: 'group-stuck', key, severity: 'warning', summary, evidence: [quote.line], quote, advice, groupId }
+}
 
 function doubtOfLoop(survey: Survey, one: Attempts): Finding {
   const limit = handlerLimitOf(survey, one.groupId)
   return doubtAt(
+    survey,
     one,
     `Group ${one.groupId} ${loopText(one)}.`,
     `Either its consumer fails at this record or a later one, or it is restarted before it commits${limit ? `, or it exceeds ${limit}` : ''}: see its log.`,
@@ -280,6 +285,7 @@ function doubtOfLoop(survey: Survey, one: Attempts): Finding {
 function doubtOfEnd(survey: Survey, one: Attempts): Finding {
   const { atMs, how, isShort } = one.failures.at(-1)!
   return doubtAt(
+    survey,
     one,
     `The last member of group ${one.groupId} ${how === 'expelled' ? 'was removed' : 'left'} ${duration(survey.nowMs - atMs)} ago ` +
       `without committing ${placeText(one)}, which it had received${isLagGrowing(survey, one) ? ', and the lag grows' : ''}.`,

@@ -60,6 +60,8 @@ export async function hotPartitions(survey: Survey): Promise<Finding[]> {
     const seconds = (records.at(-1)!.timestamp - records[0]!.timestamp) / 1000
     if (records.length < MIN_PER_SECOND * seconds) continue
     const { topic, partition } = hot
+    const most = `${same.length} of ${records.length} recent records have`
+    const line = `${most} one key. "${survey.client.commands.showRecord(hot, same[0]!.offset)}" shows such a record.`
     findings.push({
       kind: 'hot-partition',
       key: [topic],
@@ -67,8 +69,9 @@ export async function hotPartitions(survey: Survey): Promise<Finding[]> {
       summary: `Partition ${partition} has ${Math.floor((100 * sizeOf(hot)) / total)}% of the records of topic ${topic}.`,
       evidence: [
         `It has ${count(sizeOf(hot), 'record')}; all ${partitions} partitions together have ${count(total, 'record')}.`,
-        `${same.length} of ${records.length} recent records have the key ${bytesText(same[0]!.key!, MAX_KEY_BYTES)}.`,
+        line,
       ],
+      quote: { line, withContents: `${most} the key ${bytesText(same[0]!.key!, MAX_KEY_BYTES)}.` },
       advice:
         'One consumer and one broker do most of the work. Choose a key with more values, or leave the key null (not ' +
         'empty) for records whose order does not matter.',
