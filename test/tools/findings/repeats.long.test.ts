@@ -58,12 +58,11 @@ t.test(
   async (t) => {
     const { broker, kafka } = await start(t, { orders: { seed: [{ key: 'ann', value: 'card 4111' }] } })
     for (const _ of [1, 2, 3]) await crash(t, kafka)
-    const command = ['doctor', '-b', broker.bootstrapServers]
-    t.match((await runCommand(command)).stdout, 'the key "ann" and the value "card 4111"')
+    t.match((await doctor(broker.bootstrapServers)).stdout, 'the key "ann" and the value "card 4111"')
     const report = await examine(await connect(t, broker.port))
     const lines = new FindingLines()
     const logged = [0, 1].flatMap((nowMs) => lines.take(report, nowMs)).map(({ text }) => text)
-    for (const text of [logged.join(), (await runCommand([...command, '--json'])).stdout]) {
+    for (const text of [logged.join(), (await doctor(broker.bootstrapServers, '--json')).stdout]) {
       t.match(text, /offset 0 of orders-0.*odradek consume orders:0 --offset 0 --max-messages 1/)
       t.notMatch(text, /\bann\b|card/)
     }
