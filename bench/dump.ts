@@ -61,7 +61,7 @@ async function measure(megabytes: number, rounds: number) {
         const kcat = await timed('kcat', ['-C', '-b', address, '-t', TOPIC, '-e', '-q'], file)
         closeSync(file)
         rmSync(output)
-        const own = await timed(process.execPath, [BINARY, 'dump', '-b', address, '-o', output])
+        const own = await timed(process.execPath, [BINARY, 'dump', '-b', address, '-o', output, '--no-sync'])
         const dumpPerKcat = own.seconds / kcat.seconds
         rows.push({ dumpSeconds: own.seconds, kcatSeconds: kcat.seconds, dumpPerKcat, dumpPeakMb: own.peakMb })
       }

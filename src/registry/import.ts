@@ -3,6 +3,7 @@
 // `_schemas`.
 import { type Content, fingerprintOf } from './content.ts'
 import { notPermitted } from './errors.ts'
+import type { IndexCounting } from './formats/schema.ts'
 import { contextOf, memoryOfVersion, type RegistryState, type Settings } from './state.ts'
 import type { Store } from './store.ts'
 import {
@@ -32,6 +33,8 @@ export interface ImportedVersion extends Content {
    * version.
    */
   readonly deleted: boolean
+  /** How the clients of a Protobuf schema number its message types, if the other registry knows that. */
+  readonly messageIndexes?: IndexCounting | undefined
 }
 
 export interface ImportedSettings {
@@ -110,11 +113,11 @@ function missingOf(state: RegistryState, versions: readonly ImportedVersion[]): 
 }
 
 function recordOf(imported: ImportedVersion): TopicRecord {
-  const { guid, deleted } = imported
+  const { guid, deleted, messageIndexes } = imported
   const fingerprint = fingerprintOf(imported)
   // Other registries may round the numbers in a schema, such as default values. So only a schema exported from Odradek
   // is marked as having exact numbers. Odradek's schemas have their fingerprint as their GUID.
-  const { key, value } = newVersionRecord({ ...imported, guid: fingerprint }, guid === fingerprint, undefined)
+  const { key, value } = newVersionRecord({ ...imported, guid: fingerprint }, guid === fingerprint, messageIndexes)
   // The imported version keeps its original GUID.
   return { key, value: { ...value, guid, deleted } }
 }

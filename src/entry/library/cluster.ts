@@ -90,12 +90,12 @@ export class Cluster {
     const ids = nodeIdsOf(setup)
     this.dataDirs = ids.map((id) => nodeDirectory(setup.dataDir, id))
     this.#freshClusterId = commonClusterId(system.disk, this.dataDirs) ?? randomUuid(system.random)
-    refuseUnfinishedLoad(this.dataDirs[0]!, setup.backup)
     const { schemas = [], backup } = setup
     this.#initialData = { topics: [], schemas, backup, dataDir: this.dataDirs[0] }
     refuseOwnVoters(system.disk, this.dataDirs)
     const options = withRecoveryDefault(system.disk, setup.options, this.dataDirs)
     const { values: common, given } = resolveConfig(options)
+    refuseUnfinishedLoad(this.dataDirs[0]!, setup.backup, common)
     this.#common = common
     if (!common['odradek.auto.recover.enable']) {
       const firstVoter = setup.controllers === 0 ? 0 : setup.brokers

@@ -3,7 +3,8 @@ import { dirname, join, resolve, sep } from 'node:path'
 import { DumpError, MANIFEST_FILE, MAX_MANIFEST_BYTES } from './manifest.ts'
 import type { DumpSource } from './source.ts'
 
-const MISSING = 'the file is missing. A rule for *.log in .gitignore or .dockerignore may have left it out'
+const MISSING =
+  'the file is missing. A rule in .gitignore or .dockerignore may have left it out; git add -f adds a whole dump'
 
 export async function directorySource(given: string): Promise<DumpSource> {
   const dir = resolve(given)

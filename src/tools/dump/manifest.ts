@@ -22,7 +22,7 @@ import { LOG_SUFFIX, partitionDirName, segmentFile } from '../../log/file-names.
 import { problemOfTopicName } from '../../metadata/topic-names.ts'
 import { COMPATIBILITY_LEVELS, type CompatibilityLevel } from '../../registry/config.ts'
 import { sortedJson } from '../../registry/content.ts'
-import { SCHEMA_TYPES } from '../../registry/formats/schema.ts'
+import { INDEX_COUNTINGS, SCHEMA_TYPES } from '../../registry/formats/schema.ts'
 import type { ImportedSettings, ImportedVersion } from '../../registry/import.ts'
 import { isReference, MODES } from '../../registry/topic-records.ts'
 import { isInternal } from '../client/internal-topics.ts'
@@ -175,6 +175,7 @@ const MANIFEST_SHAPE: Shape = {
       references: [isReference],
       metadata: optional(isObject),
       ruleSet: optional(isObject),
+      messageIndexes: optional(oneOf(INDEX_COUNTINGS)),
     },
   ],
   compatibility: optional(listOf(isLevel)),

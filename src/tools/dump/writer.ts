@@ -24,8 +24,8 @@ import { PartitionWriter, type SegmentOutput } from './partition-writer.ts'
 const DIRECTORY_MODE = 0o700
 const FILE_MODE = 0o600
 const SEGMENT_BYTES = 128 * 1024 * 1024
-/** These files keep a repository's rules from ignoring the segments of a committed dump, or changing their line ends. */
-const GIT_FILES = { '.gitignore': '!*.log\n', '.gitattributes': '*.log binary\n' }
+/** These files keep a dump out of a repository unless it is added by force, and then keep its line ends. */
+const GIT_FILES = { '.gitignore': '*\n', '.gitattributes': '*.log binary\n' }
 
 /** The directory or bucket into which a dump is written. */
 export interface DumpOutput {

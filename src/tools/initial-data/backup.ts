@@ -1,8 +1,8 @@
 // The options `--load` and `--restore` fill a cluster from a backup. This module holds the small part of them that every
 // broker needs at startup. The other modules are imported only when they are needed.
-import { existsSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { resolveConfig } from '../../node/config/config.ts'
+import { type BrokerConfig, resolveConfig } from '../../node/config/config.ts'
 import { ConfigError } from '../../node/config/config-sources.ts'
 import type { RestoreChoices } from '../../tiered/restore/plan.ts'
 import type { Dump } from '../dump/reader.ts'
@@ -12,6 +12,9 @@ import type { Dump } from '../dump/reader.ts'
  * changes any topic, and is deleted when the import is complete.
  */
 export const unfinishedLoadFile = (dataDir: string): string => join(dataDir, 'unfinished-load.json')
+
+/** Ends the name of the file that marks a dump which was loaded while no registry ran. */
+export const WITHOUT_SCHEMAS = '.without-schemas'
 
 /** What a cluster is brought back from. At least one of the two is given. */
 export interface Backup {
@@ -47,11 +50,24 @@ async function openDump(dir: string, sources: ConfigSources): Promise<Dump> {
  * An interrupted `--load` can leave topics with only part of their records. In that case this function throws a
  * ConfigError, unless the broker is being started with `--load` again to redo the import.
  */
-export function refuseUnfinishedLoad(dataDir: string, backup: Backup | undefined): void {
+export function refuseUnfinishedLoad(dataDir: string, backup: Backup | undefined, config: BrokerConfig): void {
+  if (backup?.dump !== undefined) return
+  if (config['odradek.schema.registry.listener'] !== null) refuseMissingSchemas(dataDir)
   const file = unfinishedLoadFile(dataDir)
-  if (backup?.dump !== undefined || !existsSync(file)) return
+  if (!existsSync(file)) return
   throw new ConfigError(
     `An earlier start was interrupted while it loaded a dump, so topics may lack records: ` +
       `start with the same --load again, or remove ${file} to keep the topics as they are.`,
   )
+}
+
+/** A registry that lacks the schemas of a loaded dump would give their ids to other schemas. */
+function refuseMissingSchemas(dataDir: string): void {
+  const names = existsSync(dataDir) ? readdirSync(dataDir) : []
+  const marker = names.find((name) => name.endsWith(WITHOUT_SCHEMAS))
+  if (marker !== undefined)
+    throw new ConfigError(
+      'An earlier start loaded a dump without its schemas, so the registry would give their ids to other schemas: ' +
+        `start with the same --load again, or remove ${join(dataDir, marker)} to go on without them.`,
+    )
 }

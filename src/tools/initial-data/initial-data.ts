@@ -69,7 +69,7 @@ export const startView = ({ timers }: System, nodes: ClusterView['nodes'], forma
  * @throws ConfigError if an earlier load was interrupted
  */
 export function withInitialData(setup: SetupWithBackup, system: System, logger: Logger): NodeSetup {
-  refuseUnfinishedLoad(setup.dataDirs[0]!, setup.backup)
+  refuseUnfinishedLoad(setup.dataDirs[0]!, setup.backup, setup.config.values)
   const backup = setup.loadsWhileServing ? undefined : setup.backup
   // When a dump (the output of `odradek dump`) is imported, register the configured schemas only after the import.
   // Otherwise they could take ids that belong to the dump's schemas.

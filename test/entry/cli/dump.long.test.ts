@@ -138,13 +138,15 @@ t.test('odradek dump copies the topics and groups of a cluster to files', async 
   })
 
   t.test(
-    '--sync syncs every file and directory of the dump, and the directory above the dump',
+    'by default, every file and directory of the dump is synced, and the directory above the dump',
     { skip: withoutFileModes },
     async (t) => {
       const synced = new Set<number>()
       const fsync = t.capture(fs, 'fsyncSync', (descriptor: number) => void synced.add(fs.fstatSync(descriptor).ino))
       syncBuiltinESMExports()
-      const result = await dump(source, path('synced'), '--sync')
+      await dump(source, path('unsynced'), '--no-sync')
+      t.equal(synced.size, 0)
+      const result = await dump(source, path('synced'))
       fsync.restore()
       syncBuiltinESMExports()
       t.match(result, { code: 0 })
@@ -171,7 +173,7 @@ t.test(
       'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
       'super.users': 'User:admin;User:ANONYMOUS',
     }
-    const topics = ['open', 'unreadable', 'hidden'].map((name) => ({ name, partitions: [[batchAt([3])]] }))
+    const topics = ['open', 'blind', 'unreadable', 'hidden'].map((name) => ({ name, partitions: [[batchAt([3])]] }))
     const load = makeDump(path('made'), topics, {
       groups: [groupAt('billing', 'open', 3), groupAt('audit', 'open', 4)],
     })
@@ -181,25 +183,41 @@ t.test(
       writeFileSync(path(user), `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=${login}`)
       return ['--command-config', path(user)]
     }
-    for (const acl of [
-      '--topic open --operation Read --operation DescribeConfigs',
-      '--topic unreadable --operation Describe',
-      '--group billing --operation Describe',
-    ]) {
+    const allow = async (acl: string) => {
       const add = ['acls', 'add', '--allow-principal', 'User:ann', ...acl.split(' '), '-b', broker.bootstrapServers]
       t.match(await runCommand([...add, ...loginOf('admin')]), { code: 0 })
     }
+    for (const acl of [
+      '--topic blind --operation Read',
+      '--topic open --operation Read --operation DescribeConfigs',
+      '--topic unreadable --operation Describe',
+      '--group billing --operation Describe',
+    ])
+      await allow(acl)
     const dumpAsAnn = (dir: string, ...args: string[]) => dump(broker, path(dir), ...args, ...loginOf('ann'))
-    t.same(await dumpAsAnn('open', '--topic', 'open'), {
+    const without = (...parts: string[]) => parts.flatMap((part) => ['--without', part])
+    const own = ['--topic', 'open', '--group', 'billing']
+    t.match(await dumpAsAnn('open', ...own, ...without('schemas')), { code: 0, stdout: '1 record, 1 group, 0 schemas' })
+    t.match(await dumpAsAnn('bare', '--topic', 'blind', ...without('schemas', 'groups', 'configs')), {
       code: 0,
-      stdout: '1 record, 1 group, 0 schemas\n',
-      stderr: '',
+      stdout: '1 record, 0 groups, 0 schemas',
+      stderr: /schemas are left out.*groups are left out.*configs are left out/s,
     })
     mkdirSync(path('denied'))
-    t.match(await dumpAsAnn('denied'), { code: 1, stderr: /Topic unreadable, .*TOPIC_AUTHORIZATION_FAILED/ })
-    t.match(await dumpAsAnn('denied', '--topic', 'hidden'), { code: 1, stderr: /hidden.*TOPIC_AUTHORIZATION_FAILED/ })
+    for (const [args, stderr] of [
+      [own, /lack schemas, .* or give --without schemas/],
+      [['--topic', 'open'], /lack groups, .*name each with --group.* or give --without groups/],
+      [['--topic', 'blind', ...without('groups')], /lack configs, .*those of blind: .* or give --without configs/],
+      [without('schemas', 'groups', 'configs'), /Topic unreadable, .*TOPIC_AUTHORIZATION_FAILED/],
+      [['--topic', 'hidden', ...without('groups')], /hidden.*TOPIC_AUTHORIZATION_FAILED/],
+      [[...own, ...without('groups')], /contradicts --group/],
+    ] as const)
+      t.match(await dumpAsAnn('denied', ...args), { code: 1, stderr })
     t.match(await dumpAsAnn('denied', '--group', 'audit'), { code: 1, stderr: /audit .*may not describe it/ })
     t.same(readdirSync(path('denied')), [])
+    for (const acl of ['--group * --operation Describe', '--topic _schemas --operation Read']) await allow(acl)
+    const whole = { code: 0, stdout: '1 record, 2 groups, 0 schemas\n', stderr: '' }
+    t.same(await dumpAsAnn('whole', '--topic', 'open'), whole)
   },
 )
 
@@ -232,6 +250,7 @@ t.test(
       'DescribeAcls',
       'DescribeClientQuotas',
       'DescribeConfigs',
+      'DescribeGroups',
       'DescribeUserScramCredentials',
       'Fetch',
       'ListGroups',
@@ -304,16 +323,17 @@ t.test('odradek dump handles failures of the source cluster while it is reading 
     t.same(await offsetsInFiles(path('killed')), offsets)
   })
 
-  t.test('the command warns if the coordinator of some groups is down and has no replacement', async (t) => {
+  t.test('the command fails if the coordinator of some groups is down and has no replacement', async (t) => {
     const config = { 'offsets.topic.replication.factor': 1, 'offsets.topic.num.partitions': 3 }
     const cluster = await startCluster({ load, config })
     t.teardown(() => cluster.stop())
     await positionsOf(cluster.bootstrapServers, 'billing')
     await cluster.node(3).stop()
     t.match(await dump(cluster.node(1), path('offline')), {
-      code: 0,
-      stderr: /groups may be missing from the dump: __consumer_offsets-\d has no leader/,
+      code: 1,
+      stderr: /would lack groups, since __consumer_offsets-\d has no leader/,
     })
+    t.match(await dump(cluster.node(1), path('offline'), '--without', 'groups'), { code: 0 })
   })
 
   t.test('the command fails when the source cluster becomes unreachable', async (t) => {

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
+import { INDEX_COUNTINGS } from '../../../src/registry/formats/schema.ts'
 import { frame } from '../../../src/registry/records/framing.ts'
 import { RegistryClient, RegistryClientError } from '../../../src/registry/records/registry-client.ts'
 import { Client, Connection } from '../../../src/tools/client/client.ts'
@@ -189,14 +190,46 @@ t.test('an id is taken from every context, with the references in that context',
   const load = makeDump(newDir(), [], { schemas: [...used, schemaAt(2, 'unused', '"float"')] })
   const { broker, dump } = await source(t, {}, { load, schemaRegistry: true })
   await broker.produce('orders', [{ value: frame(1, Buffer.of(0)) }])
-  const { dir } = await dump('--topic', 'orders', '--schema-registry', broker.schemaRegistryUrl!)
-  const { schemas } = (await Dump.open(dir)).manifest
-  t.same(
-    schemas.map(({ guid: _, ...version }) => version),
-    used,
-  )
-  const url = (await restored(t, dir)).schemaRegistryUrl
-  t.same(await rest(url, 'GET /schemas/ids/1?subject=:.team:'), { schema: '"string"', references })
+  for (const flags of [['--schema-registry', broker.schemaRegistryUrl!], []]) {
+    const { dir } = await dump('--topic', 'orders', ...flags)
+    const { schemas } = (await Dump.open(dir)).manifest
+    t.same(
+      new Set(schemas.map(({ guid: _, ...version }) => version)),
+      new Set(used),
+    )
+    const url = (await restored(t, dir)).schemaRegistryUrl
+    t.same(await rest(url, 'GET /schemas/ids/1?subject=:.team:'), { schema: '"string"', references })
+  }
+})
+
+t.test('a dump without options decodes as its source does, also after a new schema is registered', async (t) => {
+  const recordOf = (...names: string[]) =>
+    JSON.stringify({ type: 'record', name: 'Event', fields: names.map((name) => ({ name, type: 'int' })) })
+  // Clients number the message Paid differently, depending on whether they count the type of the map.
+  const schema =
+    'syntax = "proto3"; message Outer { map<string, int32> m = 1; message Paid { int32 cents = 1; } message Lost { int32 id = 1; } }'
+  const schemas = [
+    schemaAt(1, 'orders-value', recordOf('orderId', 'cents')),
+    { ...schemaAt(2, 'paid-value', schema), schemaType: 'PROTOBUF', messageIndexes: INDEX_COUNTINGS[0] } as const,
+  ]
+  const { broker, dump } = await source(t, {}, { load: makeDump(newDir(), [], { schemas }), schemaRegistry: true })
+  await broker.produce('orders', [
+    { value: frame(1, Buffer.of(34, 10)) },
+    { value: frame(2, Buffer.of(4, 0, 2, 8, 7)) },
+  ])
+  const decoded = async ({ bootstrapServers, schemaRegistryUrl }: typeof broker) => {
+    const read = ['consume', 'orders', '--from-beginning', '--exit', '--schema-registry', schemaRegistryUrl!]
+    return [
+      (await runCommand([...read, '-b', bootstrapServers])).stdout,
+      await rest(schemaRegistryUrl, 'GET /schemas/ids/2'),
+    ]
+  }
+  const before = await decoded(broker)
+  t.match(before, [/"orderId":17,"cents":5/, { messageIndexes: INDEX_COUNTINGS[0] }])
+  const loaded = await restored(t, (await dump()).dir)
+  const added = { schema: recordOf('refundedCents', 'customerId') }
+  t.match(await rest(loaded.schemaRegistryUrl, 'POST /subjects/refunds-value/versions', added), { id: 3 })
+  t.same(await decoded(loaded), before)
 })
 
 t.test('the backup of a registry', async (t) => {
@@ -214,20 +247,26 @@ t.test('the backup of a registry', async (t) => {
   for (const [route, body] of Object.entries(settings)) await rest(url, `PUT ${route}`, body)
   for (const query of ['', '?permanent=true']) await rest(url, `DELETE /subjects/gone${query}`)
 
-  t.test('configs, modes, aliases and the highest id come back', async (t) => {
-    const { dir, stderr } = await dump('--schema-registry', url)
-    t.equal(stderr, '')
-    const { schemaRegistryUrl: loaded } = await restored(t, dir)
-    for (const route of [...Object.keys(settings), '/subjects/alias/versions/1', '/schemas']) {
-      const answer = await rest(loaded, `GET ${route}`)
-      t.notMatch(answer, { error_code: Number })
-      t.same(answer, await rest(url, `GET ${route}`), route)
-    }
-    t.match(await rest(loaded, 'POST /subjects/next/versions', { schema: '"double"' }), { id: 4 })
-  })
+  for (const flags of [['--schema-registry', url], []])
+    t.test(`configs, modes, aliases and the highest id come back ${flags[0] ?? 'without options'}`, async (t) => {
+      const { dir, stderr } = await dump(...flags)
+      t.equal(stderr, '')
+      const { schemaRegistryUrl: loaded } = await restored(t, dir)
+      for (const route of [...Object.keys(settings), '/subjects/alias/versions/1', '/schemas']) {
+        const answer = await rest(loaded, `GET ${route}`)
+        t.notMatch(answer, { error_code: Number })
+        t.same(answer, await rest(url, `GET ${route}`), route)
+      }
+      t.match(await rest(loaded, 'POST /subjects/next/versions', { schema: '"double"' }), { id: 4 })
+    })
 
-  t.test('a dump without --schema-registry warns, and names the flag', async (t) => {
-    t.match(await dump(), { code: 0, stderr: /_schemas are left out: add --schema-registry URL/ })
+  t.test('a dump fails if it cannot read the topic of the registry, unless it is to go without schemas', async (t) => {
+    broker.faults.error('Fetch', 'TOPIC_AUTHORIZATION_FAILED', { topic: '_schemas', times: 1 })
+    t.match(await dump('--without', 'schemas'), { code: 0, stdout: /0 schemas/, stderr: /the schemas are left out/ })
+    t.match(await dump(), {
+      code: 1,
+      stderr: /may not read the topic _schemas: .*--schema-registry URL.*--without schemas/,
+    })
   })
 
   t.test('a dump that cannot read the topic of the registry says what may be missing', async (t) => {
@@ -263,13 +302,19 @@ t.test('the backup of a registry', async (t) => {
 
 const withoutGit = spawnSync('git', ['--version']).status !== 0 && 'Git is not installed'
 
-t.test('a dump survives a repository that ignores *.log and converts line ends', { skip: withoutGit }, async (t) => {
-  makeDump(path('repository', 'dump'), [{ name: 'a', partitions: [[batchAt([10])]] }])
-  writeFileSync(path('repository', '.gitignore'), '*.log\n')
-  writeFileSync(path('repository', '.gitattributes'), '* text eol=crlf\n')
-  // In a Git hook, variables such as GIT_DIR would point to this project's repository.
-  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('GIT_')))
-  for (const args of ['init', 'add .', 'checkout-index --all --prefix=checkout/'])
-    spawnSync('git', args.split(' '), { cwd: path('repository'), env })
-  t.equal((await Dump.open(path('repository', 'checkout', 'dump'))).facts.get('a')!.records, 1)
-})
+t.test(
+  'Git takes a dump only by force, and then whole, although it ignores *.log and converts line ends',
+  { skip: withoutGit },
+  async (t) => {
+    makeDump(path('repository', 'dump'), [{ name: 'a', partitions: [[batchAt([10])]] }])
+    writeFileSync(path('repository', '.gitignore'), '*.log\n')
+    writeFileSync(path('repository', '.gitattributes'), '* text eol=crlf\n')
+    // In a Git hook, variables such as GIT_DIR would point to this project's repository.
+    const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('GIT_')))
+    const git = (args: string) => String(spawnSync('git', args.split(' '), { cwd: path('repository'), env }).stdout)
+    for (const args of ['init', 'add -A']) git(args)
+    t.equal(git('ls-files'), '.gitattributes\n.gitignore\n')
+    for (const args of ['add -f dump', 'checkout-index --all --prefix=checkout/']) git(args)
+    t.equal((await Dump.open(path('repository', 'checkout', 'dump'))).facts.get('a')!.records, 1)
+  },
+)

@@ -288,10 +288,17 @@ t.test(
     const load = makeDump(path('dump'), [ORDERS], { schemas: [schemaAt(21, 'a')] })
     const options = { load, dataDir: path('data'), logLevel: 'error' } as const
     await withBroker(options, async () => {})
+    const { dataDir } = options
+    await withBroker({ dataDir }, async () => {})
+    await t.rejects(
+      withBroker({ dataDir, schemaRegistry: true }, async () => {}),
+      { message: /would give their ids to other schemas: start with the same --load again/ },
+    )
     await withBroker({ ...options, schemaRegistry: true }, async ({ schemaRegistryUrl: url }) => {
       t.match(await jsonAt(`${url}/subjects/a/versions/latest`), { id: 21 })
       for (const query of ['', '?permanent=true']) await fetch(`${url}/subjects/a${query}`, { method: 'DELETE' })
     })
+    await withBroker({ dataDir, schemaRegistry: true }, async () => {})
     await withBroker({ ...options, schemaRegistry: true }, async ({ schemaRegistryUrl: url }) => {
       t.same(await jsonAt(`${url}/subjects`), [], 'a later start does not bring back a deleted subject')
     })

@@ -42,11 +42,17 @@ const dumpOptions = (yargs: Argv) =>
       describe: 'leave out the records that tiered storage has, which start --restore takes from there',
     },
     rate: { type: 'string', describe: 'read at most this many bytes per second, such as 500K or 20M' },
-    sync: { type: 'boolean', default: false, describe: 'wait until the files are on the disk, as a backup needs' },
+    without: {
+      ...repeated,
+      choices: ['schemas', 'configs', 'groups'] as const,
+      defaultDescription: 'none',
+      describe: 'a part to leave out, as a user must who may not read it; may be repeated',
+    },
+    sync: { type: 'boolean', default: true, describe: 'wait until the files are on the disk; --no-sync does not' },
     ...registryOptions,
     'schema-registry': {
       ...registryOptions['schema-registry'],
-      defaultDescription: '$ODRADEK_SCHEMA_REGISTRY_URL, or no schemas',
+      defaultDescription: '$ODRADEK_SCHEMA_REGISTRY_URL, or else the topic _schemas',
     },
   })
 
@@ -68,9 +74,14 @@ async function dump(args: ArgumentsOf<typeof dumpOptions>): Promise<void> {
   const untilMs = until === undefined ? undefined : parseTime('until', until)
   if (sinceMs !== undefined && untilMs !== undefined && untilMs <= sinceMs)
     throw new CommandError(`--until ${until} must be later than --since ${since}.`)
-  const hasRegistry = args.schemaRegistry !== undefined || process.env.ODRADEK_SCHEMA_REGISTRY_URL
+  const without = [...new Set(args.without)]
+  if (without.includes('groups') && groups.length > 0) throw new CommandError('--without groups contradicts --group.')
+  if (without.includes('schemas') && args.schemaRegistry !== undefined)
+    throw new CommandError('--without schemas contradicts --schema-registry.')
+  const hasRegistry =
+    !without.includes('schemas') && (args.schemaRegistry !== undefined || process.env.ODRADEK_SCHEMA_REGISTRY_URL)
   const options = {
-    selection: { topics, groups, sinceMs, untilMs, skipsTiered: args.skipTiered },
+    selection: { topics, groups, sinceMs, untilMs, skipsTiered: args.skipTiered, without },
     bytesPerSecond: rate === undefined ? Number.POSITIVE_INFINITY : parseRate(rate),
     sync: args.sync,
     registry: hasRegistry ? registryClient(args) : undefined,

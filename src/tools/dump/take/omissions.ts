@@ -1,13 +1,16 @@
-// Finds what a dump leaves out, and words the warnings about it.
+// Finds what a dump leaves out, and words the warnings and refusals about it.
+import { randomUUID } from 'node:crypto'
+import { API_KEY } from '../../../../protocol/api/index.ts'
+import { ErrorCode } from '../../../../protocol/errors.ts'
 import { describeAcls } from '../../client/acls.ts'
 import { type Client, lacksApi, type TopicMetadata } from '../../client/client.ts'
 import { ClientError } from '../../client/client-error.ts'
 import { describeQuotas } from '../../client/quotas.ts'
 import { credentialsOf } from '../../client/scram-users.ts'
 import { ledPartitions, NO_LEADER, partitionKey } from '../../client/topic-partitions.ts'
+import { DumpError } from '../manifest.ts'
 import type { PartitionCopy } from './partition-copy.ts'
 import type { PlannedTopic } from './plan.ts'
-import { SCHEMAS_TOPIC, schemasRanges } from './schemas-topic.ts'
 
 const MAX_SHOWN = 5
 
@@ -18,17 +21,31 @@ export const someOf = (names: readonly (string | number)[]): string =>
 const unlessRefused = <T>(answer: Promise<T>): Promise<T | undefined> =>
   answer.catch((error: Error) => (error instanceof ClientError || lacksApi(error) ? undefined : Promise.reject(error)))
 
+/** The parts that `--without` leaves out. A dump fails if it cannot read one of the others. */
+export type Part = 'schemas' | 'configs' | 'groups'
+
+export const cannotRead = (part: Part, reason: string, remedy: string): DumpError =>
+  new DumpError(`The dump would lack ${part}, since ${reason}: ${remedy}, or give --without ${part}.`)
+
 /** ListGroups silently omits the groups in a partition of `__consumer_offsets` that has no leader. */
-export function groupsOffline(offsetsTopic: readonly TopicMetadata[]): string[] {
-  const offline = ledPartitions(offsetsTopic).filter(({ leaderId }) => leaderId === NO_LEADER)
-  return offline.length === 0 ? [] : [`groups may be missing from the dump: ${partitionKey(offline[0]!)} has no leader`]
+export function refuseOfflineGroups(offsetsTopic: readonly TopicMetadata[]): void {
+  const offline = ledPartitions(offsetsTopic).find(({ leaderId }) => leaderId === NO_LEADER)
+  if (offline !== undefined) throw cannotRead('groups', `${partitionKey(offline)} has no leader`, 'start its broker')
 }
 
-/** For a dump without a registry: warns unless the cluster is known to store no schemas. */
-export async function schemasLeftOut(client: Client): Promise<string[]> {
-  const ranges = await unlessRefused(schemasRanges(client))
-  if (ranges?.every(({ end }) => end === 0)) return []
-  return [`the schemas in the topic ${SCHEMAS_TOPIC} are left out: add --schema-registry URL to dump them`]
+/**
+ * ListGroups silently omits the groups that the user may not describe. It has them all for a user who may describe a
+ * group of any name, or the cluster. Brokers check the right to a group before they look for its coordinator.
+ */
+export async function refuseHiddenGroups(client: Client): Promise<void> {
+  const { groups } = await client.send(API_KEY.DESCRIBE_GROUPS, { groups: [`odradek-dump-${randomUUID()}`] })
+  if (groups[0]?.errorCode !== ErrorCode.GROUP_AUTHORIZATION_FAILED) return
+  if ((await unlessRefused(describeAcls(client))) !== undefined) return
+  throw cannotRead(
+    'groups',
+    'this user may not describe all of them',
+    'name each with --group, allow Describe on all groups',
+  )
 }
 
 export async function accessRulesLeftOut(client: Client): Promise<string[]> {

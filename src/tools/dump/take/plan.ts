@@ -15,7 +15,7 @@ import { currentLeaders } from '../../client/leader-watch.ts'
 import { checkAll } from '../../client/outcomes.ts'
 import { ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
 import { DumpError, type DumpedGroup } from '../manifest.ts'
-import { groupsOffline } from './omissions.ts'
+import { cannotRead, type Part, refuseHiddenGroups, refuseOfflineGroups, someOf } from './omissions.ts'
 import { type Period, type PlannedRange, planRanges, uploadedEnds } from './ranges.ts'
 
 /**
@@ -35,6 +35,7 @@ export interface Selection extends Period {
   readonly groups: readonly string[]
   /** Whether the records that tiered storage has are left out. */
   readonly skipsTiered?: boolean
+  readonly without: readonly Part[]
 }
 
 export interface PlannedTopic extends Pick<TopicMetadata, 'name' | 'topicId'> {
@@ -59,16 +60,28 @@ export async function planDump(client: Client, selection: Selection): Promise<Pl
   const leaders = await currentLeaders(client, null, client.timeoutMs)
   // The groups' committed offsets are read before the partitions' end offsets, so that the dump has all that
   // a group has read, and all that it has written in response.
-  const allGroups = await readGroups(client, selection.groups)
+  const hasGroups = !selection.without.includes('groups')
+  const hasAllGroups = hasGroups && selection.groups.length === 0
+  if (hasAllGroups) await refuseHiddenGroups(client)
+  const allGroups = hasGroups ? await readGroups(client, selection.groups) : []
   // Requests the metadata of all topics instead of naming `__consumer_offsets`. Older releases of Kafka would create
   // that topic if the request named it.
   const offsetsTopic = (await client.topics(null)).filter(({ name }) => name === '__consumer_offsets')
   // A group that changes its coordinator meanwhile may be listed by neither the old nor the new one.
-  if (leaders.learn(offsetsTopic).hasNewer) check(ErrorCode.NOT_COORDINATOR, 'Groups')
+  if (hasGroups && leaders.learn(offsetsTopic).hasNewer) check(ErrorCode.NOT_COORDINATOR, 'Groups')
+  if (hasAllGroups) refuseOfflineGroups(offsetsTopic)
   const topics = await chooseTopics(client, selection, allGroups)
   const names = topics.map(({ name }) => name)
   const groups = groupsIn(new Set(names), allGroups, selection.groups)
   const configs = await topicConfigs(client, names)
+  const hasConfigs = !selection.without.includes('configs')
+  const unread = names.filter((name) => !configs.get(name)?.length)
+  if (hasConfigs && unread.length > 0)
+    throw cannotRead(
+      'configs',
+      `this user cannot describe those of ${someOf(unread)}`,
+      'allow DescribeConfigs on the topics',
+    )
   const isTiered = (topic: string) =>
     configs.get(topic)?.some(({ name, value }) => name === 'remote.storage.enable' && value === 'true')
   const skipped = new Set(selection.skipsTiered ? names.filter(isTiered) : [])
@@ -78,7 +91,6 @@ export async function planDump(client: Client, selection: Selection): Promise<Pl
     offset: Math.min(Math.max(range.offset, uploaded.get(partitionKey(range)) ?? 0), range.end),
   }))
   const byTopic = groupBy(ranges, ({ topic }) => topic)
-  const withoutConfigs = names.filter((name) => !configs.get(name)?.length)
   return {
     topics: topics.map(({ name, topicId }) => {
       const all = configs.get(name) ?? []
@@ -86,7 +98,7 @@ export async function planDump(client: Client, selection: Selection): Promise<Pl
       return {
         name,
         topicId,
-        configs: ownConfigs(all),
+        configs: hasConfigs ? ownConfigs(all) : {},
         isSkipped: skipped.has(name),
         ranges: byTopic.get(name) ?? [],
         isCompacted: setting('cleanup.policy')?.includes('compact'),
@@ -99,8 +111,7 @@ export async function planDump(client: Client, selection: Selection): Promise<Pl
         skipped,
         (name) => `the uploaded records of topic ${name} are left out: load this dump with --restore`,
       ),
-      ...withoutConfigs.map((name) => `the configs of topic ${name} are left out: this user may not describe them`),
-      ...(selection.groups.length === 0 ? groupsOffline(offsetsTopic) : []),
+      ...selection.without.map((part) => `the ${part} are left out, as --without asks`),
     ],
   }
 }
@@ -137,9 +148,7 @@ async function chooseTopics(client: Client, selection: Selection, groups: readon
   const found = await client.topics(named.length > 0 ? named : null)
   const internal = named.length > 0 ? found.find(isInternal) : undefined
   if (internal !== undefined)
-    throw new DumpError(
-      `Topic ${internal.name} is internal: dump groups with --group, and schemas with --schema-registry.`,
-    )
+    throw new DumpError(`Topic ${internal.name} is internal: a dump has the groups and schemas of its topics anyway.`)
   const consumed = new Set(groups.flatMap(({ offsets }) => offsets.map(({ topic }) => topic)))
   const onlyConsumed = named.length === 0 && selection.groups.length > 0
   const topics = found.filter((topic) => !isInternal(topic) && (!onlyConsumed || consumed.has(topic.name)))

@@ -88,7 +88,7 @@ export async function readSchemas(
 }
 
 /** A reference without a context means the referrer's context in Confluent's registry, and the default one in ours. */
-function referencedBy({ subject: referrer, references }: ImportedVersion): VersionName[] {
+export function referencedBy({ subject: referrer, references }: ImportedVersion): VersionName[] {
   const context = contextOf(referrer)
   const relative = references.filter(({ subject }) => context !== '.' && !subject.startsWith(':.'))
   return [...references, ...relative.map(({ subject, version }) => ({ subject: `:${context}:${subject}`, version }))]
@@ -153,8 +153,13 @@ async function readVersion(registry: RegistryClient, { subject, version }: Versi
   // Older registries omit the `deleted` field. In that case, request the version again without `?deleted=true`. If that
   // request finds nothing, the version is soft-deleted.
   const deleted = found.deleted ?? (await registry.get(path)) === undefined
-  const { id, guid, schemaType, schema, references, metadata, ruleSet } = found
-  const optional = { ...(guid && { guid }), ...(metadata && { metadata }), ...(ruleSet && { ruleSet }) }
+  const { id, guid, schemaType, schema, references, metadata, ruleSet, messageIndexes } = found
+  const optional = {
+    ...(guid && { guid }),
+    ...(metadata && { metadata }),
+    ...(ruleSet && { ruleSet }),
+    ...(messageIndexes && { messageIndexes }),
+  }
   const content = { schemaType: schemaType ?? 'AVRO', schema: schema!, references: references ?? [] }
   // If `subject` is an alias, the version belongs to the subject that the registry names.
   return [{ subject: found.subject ?? subject, version, id: id!, deleted, ...content, ...optional }]

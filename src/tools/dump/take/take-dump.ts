@@ -1,7 +1,10 @@
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../../../protocol/wire/uuid.ts'
 import { ObjectStoreError } from '../../../base/object-store.ts'
+import type { ImportedSettings, ImportedVersion } from '../../../registry/import.ts'
+import { SCHEMAS_TOPIC } from '../../../registry/ports.ts'
 import type { RegistryClient } from '../../../registry/records/registry-client.ts'
+import type { RegistryState } from '../../../registry/state.ts'
 import { isUrl } from '../../../tiered/store/config.ts'
 import type { Client } from '../../client/client.ts'
 import { ISOLATION, OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
@@ -14,13 +17,14 @@ import { asDumpError } from '../source.ts'
 import { type DumpOutput, DumpWriter } from '../writer.ts'
 import { readPartitions } from './copy.ts'
 import { fitGroups } from './group-positions.ts'
-import { accessRulesLeftOut, recordsLeftOut, schemasLeftOut, someOf } from './omissions.ts'
+import { accessRulesLeftOut, cannotRead, recordsLeftOut, someOf } from './omissions.ts'
 import { PartitionCopy } from './partition-copy.ts'
 import { type PlannedTopic, planDump, type Selection } from './plan.ts'
 import { EndSearch, SEARCH_BYTES } from './ranges.ts'
 import { readSettings } from './registry-settings.ts'
 import { isOutage, NamedSchemas, readSchemas } from './schemas.ts'
-import { readSchemasTopic, SCHEMAS_TOPIC } from './schemas-topic.ts'
+import { readSchemasTopic } from './schemas-topic.ts'
+import { storedSettings, storedVersions } from './stored-schemas.ts'
 
 const PROGRESS_MS = 200
 /** How often the end of a compacted partition may move before the dump gives up. */
@@ -31,7 +35,7 @@ export interface DumpOptions {
   readonly bytesPerSecond: number
   /** If true, `odradek dump` finishes only after the files that it has written are synced to the disk. */
   readonly sync: boolean
-  /** The schema registry from which schemas are copied. If it is undefined, no schemas are copied. */
+  /** The schema registry from which schemas are copied. If it is undefined, they come from the topic `_schemas`. */
   readonly registry: RegistryClient | undefined
   onProgress(text: string): void
   /** Called for everything that the dump leaves out. */
@@ -76,7 +80,7 @@ class DumpRun {
   readonly #takesAll: boolean
   readonly #hasUntil: boolean
   /** The schemas that the copied records name. It is undefined if the dump takes all schemas, or none. */
-  readonly #named: NamedSchemas | undefined
+  #named: NamedSchemas | undefined
   readonly #warnings = new Set<string>()
   #copies: readonly PartitionCopy[] = []
   #records = 0
@@ -84,13 +88,12 @@ class DumpRun {
   #shownMs = 0
 
   constructor(client: Client, writer: DumpOutput, options: DumpOptions) {
-    const { selection, registry } = options
+    const { selection } = options
     this.#client = client
     this.#writer = writer
     this.#options = options
     this.#takesAll = selection.topics.length + selection.groups.length === 0
     this.#hasUntil = selection.untilMs !== undefined
-    this.#named = registry === undefined || this.#takesAll ? undefined : new NamedSchemas()
   }
 
   async run(): Promise<string> {
@@ -101,9 +104,12 @@ class DumpRun {
     // credentials are reported at once.
     await registry?.get('/schemas/types')
     const plan = await retrying(client, () => planDump(client, selection))
+    const readsTopic = registry === undefined && !selection.without.includes('schemas')
+    // The topic is read now to fail early, and again at the end for the schemas of all copied records.
+    const hasSchemas = readsTopic ? (await this.#storedState()).highestId > 0 : registry !== undefined
+    if (hasSchemas && !this.#takesAll) this.#named = new NamedSchemas()
     const notes = await retrying(client, async () => [
       ...plan.notes,
-      ...(registry === undefined ? await schemasLeftOut(client) : []),
       ...(this.#takesAll ? await accessRulesLeftOut(client) : []),
     ])
     for (const note of notes) this.#warn(note)
@@ -112,7 +118,9 @@ class DumpRun {
     const groups = fitGroups(plan.groups, this.#copies, this.#hasUntil, this.#warn, skipped)
     const ofRegistry =
       registry === undefined
-        ? { schemas: [] }
+        ? readsTopic
+          ? await this.#readTopic(plan.topics)
+          : { schemas: [] }
         : await retrying(client, () => this.#readRegistry(registry, plan.topics), { passes: isOutage })
     await this.#writer.finish({ createdAt, topics, groups, ...ofRegistry, warnings: [...this.#warnings] })
     if (sync && this.#writer.sync) {
@@ -219,26 +227,55 @@ class DumpRun {
     const schemas = await readSchemas(registry, this.#named?.names, this.#warn)
     const highestListed = schemas.at(-1)?.id ?? 0
     const stored = this.#takesAll ? await this.#readUnlisted(highestListed) : undefined
-    const subjects = [
+    const settings = await readSettings(registry, this.#subjectsOf(schemas, topics, stored), this.#warn)
+    return registryContent(schemas, settings, Math.max(highestListed, stored?.highestId ?? 0))
+  }
+
+  async #readTopic(topics: readonly PlannedTopic[]) {
+    const state = await this.#storedState()
+    const schemas = storedVersions(state, this.#named?.names)
+    const subjects = this.#subjectsOf(schemas, topics, this.#takesAll ? state : undefined)
+    return registryContent(schemas, storedSettings(state, subjects), state.highestId)
+  }
+
+  async #storedState(): Promise<RegistryState> {
+    const stored = await readSchemasTopic(this.#client, this.#options.bytesPerSecond)
+    const way = 'name the registry with --schema-registry URL'
+    if (stored === undefined)
+      throw cannotRead('schemas', `this user may not read the topic ${SCHEMAS_TOPIC}`, `allow Read on it, ${way}`)
+    if (stored.unreadableRecords > 0)
+      throw cannotRead('schemas', `${SCHEMAS_TOPIC} has records that cannot be parsed`, way)
+    return stored.state
+  }
+
+  /** Returns the subjects whose settings the dump takes. Null stands for the whole registry. */
+  #subjectsOf(schemas: readonly ImportedVersion[], topics: readonly PlannedTopic[], stored: RegistryState | undefined) {
+    return [
       ...(this.#takesAll ? [null] : []),
       ...schemas.flatMap((version) => [version, ...version.references].map(({ subject }) => subject)),
       ...topics.flatMap(({ name }) => [`${name}-key`, `${name}-value`]),
-      ...(stored?.subjects ?? []),
+      ...(stored ? [...stored.configs.keys(), ...stored.modes.keys()] : []),
     ]
-    const schemaSettings = await readSettings(registry, subjects, this.#warn)
-    const compatibility = schemaSettings.flatMap(({ subject, config }) =>
-      config?.compatibilityLevel ? { subject, level: config.compatibilityLevel } : [],
-    )
-    return { schemas, compatibility, schemaSettings, highestSchemaId: Math.max(highestListed, stored?.highestId ?? 0) }
   }
 
-  async #readUnlisted(highestListed: number) {
+  async #readUnlisted(highestListed: number): Promise<RegistryState | undefined> {
     const stored = await readSchemasTopic(this.#client, this.#options.bytesPerSecond)
     const missing =
       'aliases, other settings of subjects without versions, and the ids of deleted schemas may be left out'
-    if (stored === undefined || stored.highestId < highestListed)
+    if (stored === undefined || stored.state.highestId < highestListed)
       this.#warn(`${missing}: this user cannot read the registry's topic ${SCHEMAS_TOPIC} in this cluster`)
     else if (stored.unreadableRecords > 0) this.#warn(`${missing}: ${SCHEMAS_TOPIC} has records that cannot be parsed`)
-    return stored
+    return stored?.state
   }
+}
+
+function registryContent(
+  schemas: ImportedVersion[],
+  schemaSettings: readonly ImportedSettings[],
+  highestSchemaId: number,
+) {
+  const compatibility = schemaSettings.flatMap(({ subject, config }) =>
+    config?.compatibilityLevel ? { subject, level: config.compatibilityLevel } : [],
+  )
+  return { schemas, compatibility, schemaSettings, highestSchemaId }
 }

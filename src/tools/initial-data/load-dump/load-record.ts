@@ -3,7 +3,7 @@ import type { Disk } from '../../../base/disk.ts'
 import { ConfigError, type TopicToCreate } from '../../../node/config/config-sources.ts'
 import type { RestorePlan } from '../../../tiered/restore/plan.ts'
 import type { Dump } from '../../dump/reader.ts'
-import { unfinishedLoadFile } from '../backup.ts'
+import { unfinishedLoadFile, WITHOUT_SCHEMAS } from '../backup.ts'
 
 export interface LoadPlan {
   /** The topics that the load creates and fills. */
@@ -42,7 +42,7 @@ export class LoadRecord {
     this.#dump = dump
     this.unfinishedFile = unfinishedLoadFile(dataDir)
     this.#finished = join(dataDir, `loaded-dump-${dump.manifest.crc32c}.json`)
-    this.#withoutSchemas = join(dataDir, `loaded-dump-${dump.manifest.crc32c}.without-schemas`)
+    this.#withoutSchemas = join(dataDir, `loaded-dump-${dump.manifest.crc32c}${WITHOUT_SCHEMAS}`)
   }
 
   get isFinished(): boolean {
