@@ -1,14 +1,14 @@
 import { ErrorCode, ProtocolError } from '../errors.ts'
 import { Codec, createEncoder, type Encoder } from './index.ts'
+import { hasZstdSteps, ZstdSteps } from './zstd-steps.ts'
 
 /** A loop copies this many bytes faster than a call of `Buffer.copy`. */
 const SHORT_BYTES = 64
 /** Data is compressed in parts of this size, which is a multiple of the block sizes of snappy and LZ4. */
 const PART_BYTES = 256 * 1024
 /**
- * Input larger than this limit is compressed with gzip instead of zstd, to save memory. The synchronous zstd APIs need
- * all the input of a frame in memory at once. Splitting a batch into several frames is not an option, because some
- * clients read only the first frame.
+ * Up to this size, zstd gets all the input at once. Larger input is compressed in steps, or with gzip where Node cannot do
+ * that. Splitting a batch into several frames is not an option, because some clients read only the first frame.
  */
 const MAX_ZSTD_BYTES = 8 * 1024 * 1024
 
@@ -69,19 +69,23 @@ export class Compressor {
   /** Compresses the remaining bytes, and returns the whole result after `headerBytes` zeros. Call it only once. */
   finish(headerBytes = 0): Buffer {
     const whole = Buffer.concat([Buffer.alloc(headerBytes), ...this.#parts, ...this.#encode(true)])
+    if (this.#encoder instanceof ZstdSteps) this.#encoder.complete(whole.subarray(headerBytes))
     idleBuffer = this.#firstBuffer
     return whole
   }
 
   #makeRoom(): void {
-    const maxBytes = this.#codec === Codec.ZSTD ? MAX_ZSTD_BYTES : PART_BYTES
+    const needsAll = this.#codec === Codec.ZSTD && !(this.#encoder instanceof ZstdSteps)
+    const maxBytes = needsAll ? MAX_ZSTD_BYTES : PART_BYTES
     if (this.#filled < maxBytes) {
       const larger = Buffer.allocUnsafe(Math.min(this.#filled * 4, maxBytes))
       this.#buffer.copy(larger)
       this.#buffer = larger
       return
     }
-    if (this.#codec === Codec.ZSTD) {
+    if (needsAll && hasZstdSteps()) {
+      this.#encoder = new ZstdSteps()
+    } else if (needsAll) {
       this.#codec = Codec.GZIP
       this.#encoder = createEncoder(Codec.GZIP, { level: 1 })
     }

@@ -16,6 +16,8 @@ import {
 } from '../../../protocol/compression/index.ts'
 import { xxhash32 } from '../../../protocol/compression/xxhash32.ts'
 import { compressZstdWasm } from '../../../protocol/compression/zstd-encoder.ts'
+import { isOneFrame } from '../../../protocol/compression/zstd-frame.ts'
+import { hasZstdSteps } from '../../../protocol/compression/zstd-steps.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 
 const CODECS = [Codec.NONE, Codec.GZIP, Codec.SNAPPY, Codec.LZ4, Codec.ZSTD]
@@ -282,7 +284,9 @@ for (const codec of [Codec.GZIP, Codec.SNAPPY, Codec.LZ4, Codec.ZSTD]) {
       const row = Buffer.alloc(1_000_000, 'odradek')
       for (let index = 0; index < 20; index++) compressor.write(row, 0, row.length)
       const compressed = compressor.finish()
-      t.equal(compressor.codec, codec === Codec.ZSTD ? Codec.GZIP : codec, 'so much is not written as zstd')
+      t.equal(compressor.codec, codec === Codec.ZSTD && !hasZstdSteps() ? Codec.GZIP : codec)
+      if (compressor.codec === Codec.ZSTD)
+        t.same([isOneFrame(compressed), compressed.readBigUInt64LE(6)], [true, 20_000_000n])
       let crc = 0
       let largest = 0
       for (const piece of decompressInPieces(compressor.codec, compressed)) {

@@ -13,10 +13,10 @@ import type { TransactionTracker } from './transaction-tracker.ts'
 /** The count of a batch's records remembers this many verdicts, so that the copy need not hash their keys again. */
 const MAX_VERDICTS = 64 * 1024
 /**
- * How large a batch may become when it is written again. Its producer may have compressed it better than the broker
- * does, above all with zstd, for which a large batch gets gzip.
+ * How much a batch may grow when it is written again, since it must fit into the memory of a small node and into a
+ * client's buffer. Its producer may have compressed it better than the broker does, above all where zstd gets gzip.
  */
-const MAX_GROWTH = { factor: 4, bytes: 1024 }
+const MAX_GROWTH_BYTES = 32 * 1024 * 1024
 
 export interface FilterOptions {
   readonly keys: KeyOffsets
@@ -48,7 +48,7 @@ export interface FilterOptions {
  * compaction stamps the batch with an expiry time, called the delete horizon. A compaction after that time removes the
  * tombstone. A transaction marker is removed in the same way once the transaction's records are gone.
  * Only v2 batches can store a delete horizon, so older formats are converted (KIP-724).
- * A batch stays as it is if it would grow by more than MAX_GROWTH, or by more than `spareBytes`.
+ * A batch stays as it is if it would grow by more than MAX_GROWTH_BYTES, or by more than `spareBytes`.
  */
 export function* filterBatch(batch: BatchView, options: FilterOptions, spareBytes: number): Steps<Buffer | undefined> {
   const canDiscard = options.transactions.canDiscard(batch)
@@ -94,8 +94,7 @@ function* rewrite(
   { deleteHorizonMs, spareBytes }: { deleteHorizonMs: number | undefined; spareBytes: number },
   leftovers: Leftovers,
 ): Steps<Buffer | undefined> {
-  const { sizeInBytes } = batch
-  const maxBytes = Math.min(MAX_GROWTH.factor * sizeInBytes + MAX_GROWTH.bytes, sizeInBytes + spareBytes)
+  const maxBytes = batch.sizeInBytes + Math.min(MAX_GROWTH_BYTES, spareBytes)
   try {
     return yield* filterRecords(batch, keep, { deleteHorizonMs, maxBytes })
   } catch (error) {

@@ -1,3 +1,4 @@
+import * as zlib from 'node:zlib'
 import t from 'tap'
 import { Codec } from '../../../../protocol/compression/index.ts'
 import { BatchField, type BatchView, batches, writeBatchCrc } from '../../../../protocol/records/batch.ts'
@@ -453,20 +454,30 @@ t.test('after a restart, compaction does not pass a transaction whose marker is 
   t.equal(content(w), '1:b=1 2:a=2')
 })
 
-/** Only zstd finds the repetitions of this value, which is larger than the window of gzip. */
-const LARGE_VALUE = new SeededRandom(1).bytes(100_000)
+const LARGE_BYTES = 100_000
+const LARGE_VALUES = Array.from({ length: 25 }, (_, seed) => new SeededRandom(seed + 1).bytes(LARGE_BYTES))
 
-/** Appends a zstd batch with `keys` and then `count` others. Above 8 MiB of records, it would be rewritten as gzip. */
-function putRepeated(w: LogWorld, keys: string[], count = 90): number {
+/**
+ * Appends a zstd batch with `keys` and then `count` others, whose values repeat after `period` records. gzip finds none of
+ * these repetitions, and the broker's zstd not those at the default distance.
+ */
+function putRepeated(w: LogWorld, keys: string[], count = 90, period = LARGE_VALUES.length): number {
   const all = [...keys, ...Array.from({ length: count }, (_, i) => `filler ${w.log.logEndOffset + i}`)]
-  const records = all.map((key) => ({
+  const records = all.map((key, at) => ({
     timestamp: w.time.wallMs(),
     key: Buffer.from(key.replace('=', '')),
-    value: key.endsWith('=') ? null : LARGE_VALUE,
+    value: key.endsWith('=') ? null : LARGE_VALUES[at % period]!,
   }))
-  const bytes = buildBatch({ codec: Codec.ZSTD, records })
+  const bytes = buildBatch({ codec: Codec.ZSTD, level: 10, records })
   w.append(bytes)
   return bytes.length
+}
+
+/** Returns a log whose segments have no room for a batch of `putRepeated` that is written again with all its fillers. */
+function cramped(config: object): LogWorld {
+  const w = new LogWorld({ ...config, 'max.message.bytes': 5_000_000 })
+  Object.assign(w.environment, { limits: { maxSegmentBytes: 5_000_000 } })
+  return w
 }
 
 function replaceFillers(w: LogWorld, count: number): void {
@@ -478,7 +489,7 @@ function replaceFillers(w: LogWorld, count: number): void {
 const keysIn = (w: LogWorld): string =>
   stored(w)
     .flatMap((batch) => [...readRecords(batch)].filter(({ key }) => !String(key).startsWith('filler')))
-    .map(({ offset, key, value }) => `${offset}:${key}=${value?.length === LARGE_VALUE.length ? '*' : (value ?? '')}`)
+    .map(({ offset, key, value }) => `${offset}:${key}=${value?.length === LARGE_BYTES ? '*' : (value ?? '')}`)
     .join(' ')
 
 async function compactAfterADay(w: LogWorld, changes?: Partial<CompactionResources>): Promise<void> {
@@ -497,15 +508,27 @@ t.test('a batch that grows a little when it is compressed again loses its obsole
   }))
   const sent = buildBatch({ codec: Codec.ZSTD, level: 19, records })
   w.append(sent)
-  putRepeated(w, ['b'], 20)
+  putRepeated(w, ['b'], 20, 1)
   put(w, 'a=2 b=2')
   await compact(w)
   t.equal(keysIn(w), '2021:a=2 2022:b=2')
   t.ok(stored(w)[0]!.sizeInBytes > sent.length)
 })
 
-t.test('a batch that would become many times larger stays as it is, until it can shrink', async (t) => {
+t.test('a deleted value leaves a zstd batch of 10 MB, which stays small where Node has zstd', async (t) => {
   const w = new LogWorld(COMPACT)
+  const warnings = t.capture(w.environment.logger, 'warn')
+  const size = putRepeated(w, ['a', 'b'], 100, 1)
+  put(w, 'a=')
+  await compact(w)
+  t.same([keysIn(w), warnings.args()], ['1:b=* 102:a=', []])
+  const { codec, sizeInBytes, recordCount } = stored(w)[0]!
+  const hasZstd = 'createZstdCompress' in zlib
+  t.same([codec, sizeInBytes < 2 * size, recordCount], [hasZstd ? Codec.ZSTD : Codec.GZIP, hasZstd, 101])
+})
+
+t.test('a batch that would overflow its segment stays as it is, until it can shrink', async (t) => {
+  const w = cramped(COMPACT)
   const warnings = t.capture(w.environment.logger, 'warn')
   const size = putRepeated(w, ['a'])
   put(w, 'a=2')
@@ -521,7 +544,7 @@ t.test('a batch that would become many times larger stays as it is, until it can
 })
 
 t.test('a tombstone stays for as long as an unchanged batch has an older record of its key', async (t) => {
-  const w = new LogWorld({ ...COMPACT, 'delete.retention.ms': DAY_MS })
+  const w = cramped({ ...COMPACT, 'delete.retention.ms': DAY_MS })
   putRepeated(w, ['a', 'b'])
   put(w, 'b=2 c=1')
   await compact(w)
@@ -542,7 +565,7 @@ t.test('a tombstone stays for as long as an unchanged batch has an older record 
 })
 
 t.test('a tombstone in the same unchanged batch as an older record of its key outlasts that record', async (t) => {
-  const w = new LogWorld({ ...COMPACT, 'delete.retention.ms': DAY_MS })
+  const w = cramped({ ...COMPACT, 'delete.retention.ms': DAY_MS })
   putRepeated(w, ['a', 'a='])
   await compact(w)
   t.equal(keysIn(w), '0:a=* 1:a=')
