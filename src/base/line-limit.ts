@@ -15,7 +15,8 @@ export class LineLimit {
 
   /** Counts a line, and returns whether it may be written. */
   admits(nowMs: number): boolean {
-    if (nowMs - this.#sinceMs > WITHIN_MS) [this.#count, this.#sinceMs] = [0, nowMs]
+    // A reset sets the clock back.
+    if (nowMs < this.#sinceMs || nowMs - this.#sinceMs > WITHIN_MS) [this.#count, this.#sinceMs] = [0, nowMs]
     if (++this.#count === this.#most + 1) this.#onFirstDropped()
     return this.#count <= this.#most
   }
