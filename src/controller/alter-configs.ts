@@ -130,12 +130,17 @@ function operate(
   if (operation !== CONFIG_OPERATION.APPEND && operation !== CONFIG_OPERATION.SUBTRACT) {
     return new Refusal(ErrorCode.INVALID_REQUEST, `unknown config operation ${operation}`)
   }
-  if (!rules.isList(resourceType, name)) return new Refusal(ErrorCode.INVALID_CONFIG, `config ${name} is not a list`)
+  const append = operation === CONFIG_OPERATION.APPEND
+  // Tests of clients match the beginning of this message.
+  if (!rules.isList(resourceType, name))
+    return new Refusal(
+      ErrorCode.INVALID_CONFIG,
+      `Can't ${append ? 'APPEND to' : 'SUBTRACT from'} config ${name}, which is not a list`,
+    )
   // APPEND and SUBTRACT modify the config's dynamic value or, if there is none, its built-in default. A value in a
   // broker's properties file is ignored, because the controller cannot see that file.
   const before = itemsOf(overrides.get(name) ?? rules.defaultOf(resourceType, name) ?? '')
   const given = new Set(itemsOf(value ?? ''))
-  const append = operation === CONFIG_OPERATION.APPEND
   return (append ? [...new Set([...before, ...given])] : before.filter((item) => !given.has(item))).join(',')
 }
 

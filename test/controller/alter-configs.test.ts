@@ -22,6 +22,7 @@ function alter(operations: Operation[], { on = image, type = RESOURCE.TOPIC as n
   const after = replayed(on, records)
   return {
     code: response.responses[0]!.errorCode,
+    message: response.responses[0]!.errorMessage,
     types: records.map((record) => record.type),
     set: Object.fromEntries(after.configs.of(type, name)),
     after,
@@ -37,6 +38,7 @@ t.test('the SET operation changes a config override, and the DELETE operation re
 t.test('APPEND and SUBTRACT work only on configs whose value is a list', async (t) => {
   t.equal(alter([['retention.ms', APPEND, '1']]).code, ErrorCode.INVALID_CONFIG)
   t.equal(alter([['retention.ms', SUBTRACT, '1']]).code, ErrorCode.INVALID_CONFIG, 'the result would be a valid number')
+  t.match(alter([['retention.ms', APPEND, '1']]).message, /^Can't APPEND to config retention.ms/)
   const both = alter([['cleanup.policy', APPEND, 'compact']])
   t.equal(both.set['cleanup.policy'], 'delete,compact', 'starts from the built-in default')
   t.match(alter([['cleanup.policy', APPEND, 'compact']], { on: both.after }), { types: [] })
