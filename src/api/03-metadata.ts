@@ -23,7 +23,7 @@ import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { AllTopics } from './all-topics.ts'
 import { authorizedOnCluster, authorizedOperations, type Right, rightTo } from './authorize.ts'
-import { createMissingTopics, errorOfMissing } from './auto-create.ts'
+import { createMissingTopics, errorOfMissing, withheldTopics } from './auto-create.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
 import { isReferred } from './referral.ts'
 import { referredMetadata } from './referred-metadata.ts'
@@ -39,6 +39,7 @@ const TOPICS_BY_ID_SINCE = 12
 
 export const metadata = (services: Services) => {
   const allTopics = new AllTopics((topic, context) => describe(services, topic, context))
+  const withheldOf = withheldTopics(services)
   return handlerFor(MetadataRequest, MetadataResponse, {
     versions: [0, 13],
     requiredClusterAccess: 'per resource',
@@ -57,10 +58,13 @@ export const metadata = (services: Services) => {
       const referred =
         isReferred(services, context) && (await referredMetadata(services, all ? null : named, names, context))
       const outcomes = await createMissingTopics(services, referred ? [] : names, maySee, context)
+      const withheld = withheldOf(names, outcomes)
       // Nothing is awaited from here on, so that the topics and the brokers come from the same version of the metadata.
       const describeNamed = ({ name, topicId }: RequestTopic) => {
         if (name === null || topicId !== ZERO_UUID) return describeById(services, topicId, maySee, context)
-        return maySee(name) ? describeByName(services, name, outcomes.get(name), context) : forbidden(name, ZERO_UUID)
+        if (!maySee(name)) return forbidden(name, ZERO_UUID)
+        if (withheld?.has(name)) return failed(name, ZERO_UUID, errorOfMissing(name))
+        return describeByName(services, name, outcomes.get(name), context)
       }
       const { brokers, controllerId, topics } = referred || {
         brokers: liveBrokers(services.image(), context.connection),
@@ -116,8 +120,7 @@ function describeByName(
   outcome: ErrorCode | undefined,
   context: RequestContext,
 ): ResponseTopic {
-  const isWithheld = outcome === ErrorCode.NONE && services.config['odradek.auto.create.topics.answer'] === 'unknown'
-  const known = isWithheld ? undefined : services.image().topics.byName.get(name)
+  const known = services.image().topics.byName.get(name)
   return known ? describe(services, known, context) : failed(name, ZERO_UUID, outcome || errorOfMissing(name))
 }
 

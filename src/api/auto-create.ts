@@ -1,4 +1,5 @@
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import { BoundedMap } from '../base/bounded.ts'
 import { type Right, topicAccess } from './authorize.ts'
 import type { RequestContext } from './handler.ts'
 import { internalTopic } from './internal-topics.ts'
@@ -37,6 +38,27 @@ export async function createMissingTopics(
   // Create the topics in parallel. Otherwise, if no controller is available, the client would wait for one timeout per
   // topic.
   return new Map(await Promise.all(missing.map(async (name) => [name, await outcomeOf(name)] as const)))
+}
+
+/** librdkafka sends two requests at once, and Apache Kafka answers both before the topic exists. */
+const WITHHELD_MS = 100
+const MAX_WITHHELD = 1000
+
+/**
+ * Returns a function for each Metadata request, which takes the topics that the request may create, and the outcomes.
+ * Its result names those that the response calls unknown under `odradek.auto.create.topics.answer=unknown`.
+ */
+export function withheldTopics(services: Services) {
+  const createdMs = new BoundedMap<string, number>(MAX_WITHHELD)
+  return (names: readonly string[], outcomes: ReadonlyMap<string, ErrorCode>): ReadonlySet<string> | undefined => {
+    if (services.config['odradek.auto.create.topics.answer'] !== 'unknown') return undefined
+    const nowMs = services.clock.monotonicMs()
+    const isNew = (name: string): boolean => {
+      if (outcomes.get(name) === ErrorCode.NONE) createdMs.set(name, nowMs)
+      return Math.abs(nowMs - (createdMs.get(name) ?? Infinity)) < WITHHELD_MS
+    }
+    return new Set(names.filter(isNew))
+  }
 }
 
 /**

@@ -9,7 +9,7 @@ export const apiConfig = configTable({
   'odradek.auto.create.topics.answer': enumeration({
     default: 'topic',
     values: ['topic', 'warn', 'unknown'],
-    doc: 'Answer to the metadata request that creates a topic. topic: the new topic. warn: the same, with one warning if a kafkajs consumer relies on that. unknown: UNKNOWN_TOPIC_OR_PARTITION, as on Apache Kafka.',
+    doc: 'Answer to the metadata request that creates a topic. topic: the new topic. warn: the same, with one warning if a kafkajs consumer relies on that. unknown: UNKNOWN_TOPIC_OR_PARTITION, as on Apache Kafka, also to such requests in the next 100 ms.',
   }),
   'max.request.partition.size.limit': int({
     default: 2000,

@@ -1,6 +1,10 @@
 import kafkajs from 'kafkajs'
 import t, { type Test } from 'tap'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
 import { type BrokerOptions, startBroker } from '../../src/entry/library/start-broker.ts'
+import { until } from '../until.ts'
+import { TestBroker } from './harness.ts'
 
 async function start(t: Test, options: BrokerOptions = {}) {
   const broker = await startBroker({ ...options, logLevel: 'warn' })
@@ -51,4 +55,14 @@ t.test("with Apache Kafka's answer the first subscription fails, and the topic i
   await t.rejects(read('first'), /does not host this topic-partition/)
   const admin = kafka.admin()
   t.same(await admin.listTopics().finally(() => admin.disconnect()), ['first'])
+})
+
+t.test("with Apache Kafka's answer two requests at once get the error, as librdkafka sends them", async (t) => {
+  const broker = await TestBroker.start(t, { config: { 'odradek.auto.create.topics.answer': 'unknown' } })
+  const wire = await broker.connect()
+  const ask = async (allowAutoTopicCreation = true) =>
+    (await wire.send(API_KEY.METADATA, 4, { topics: [{ name: 'new' }], allowAutoTopicCreation })).topics[0]!.errorCode
+  const unknown = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+  t.same(await Promise.all([ask(), ask(), ask(false)]), [unknown, unknown, ErrorCode.NONE])
+  await until(async () => (await ask()) === ErrorCode.NONE)
 })
