@@ -6,24 +6,50 @@ import { isObject } from '../../base/json/value.ts'
 import { decodeTextFile } from '../../base/text-file.ts'
 import { ConfigError, type TopicToCreate } from '../../node/config/config-sources.ts'
 import type { TopicOptions } from '../library/option-types.ts'
-import { listedTopic, topicToCreate } from '../library/topics-option.ts'
+import { checkTopicOptions, listedTopic, topicToCreate } from '../library/topics-option.ts'
 
 const MAX_BYTES = 4 * 1024 * 1024
+const EXAMPLE = `A file of topics looks like this:
+  - name: orders
+    partitions: 3
+    config:
+      retention.ms: 60000`
 
 /** @param given the path of the file, or its JSON. @throws ConfigError that names the file */
 export function readTopicsFile(given: string): TopicToCreate[] {
-  const file = given.trimStart().startsWith('{') ? undefined : given
+  const file = /^\s*(?:\{|\[\s*[{"\]])/.test(given) ? undefined : given
   try {
-    const topics = parse(file === undefined ? given : read(file))
-    if (Array.isArray(topics)) return topics.map(listedTopic)
-    if (!isObject(topics)) throw new ConfigError('expected the names of topics with their options, as in {"orders":3}')
-    return Object.entries(topics).map(([name, entry]) =>
-      topicToCreate(name, optionsOf(name, entry, dirname(file ?? '.'))),
-    )
+    return topicsOf(parse(file === undefined ? given : read(file)), dirname(file ?? '.'))
   } catch (cause) {
     if (!(cause instanceof ConfigError)) throw cause
     throw new ConfigError(`--topics${file === undefined ? '' : ` ${file}`}: ${cause.message}`, { cause })
   }
+}
+
+const wrongShape = (problem: string) => new ConfigError(`${problem}\n${EXAMPLE}`)
+
+function topicsOf(content: unknown, folder: string): TopicToCreate[] {
+  const topicOf = (name: string, entry: unknown): TopicToCreate => {
+    if (Array.isArray(entry)) throw wrongShape(`${name} has a list in place of the options of a topic`)
+    const options = optionsOf(name, entry, folder)
+    try {
+      if ('name' in options) throw new ConfigError(`topic ${name} has no option name`)
+      checkTopicOptions(name, options)
+    } catch (error) {
+      throw wrongShape((error as Error).message)
+    }
+    return topicToCreate(name, options)
+  }
+  const isWrapped = isObject(content) && Object.keys(content).length === 1 && Array.isArray(content.topics)
+  const topics = isWrapped ? content.topics : content
+  if (isObject(topics)) return Object.entries(topics).map(([name, entry]) => topicOf(name, entry))
+  if (!Array.isArray(topics)) throw wrongShape('expected the names of topics with their options')
+  return topics.map((item, at) => {
+    if (typeof item === 'string') return listedTopic(item)
+    if (!isObject(item) || typeof item.name !== 'string') throw wrongShape(`item ${at + 1} of the list has no name`)
+    const { name, ...options } = item
+    return topicOf(name, options)
+  })
 }
 
 function read(file: string): string {

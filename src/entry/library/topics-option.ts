@@ -20,6 +20,9 @@ export function topicsToCreate(topics: Topics): TopicToCreate[] {
   return Object.entries(topics).map(([name, value]) => topicToCreate(name, value))
 }
 
+export const checkTopicOptions = (name: string, options: object): void =>
+  checkOptions(`topic ${name}`, options, TOPIC_OPTIONS)
+
 export function topicToCreate(name: string, given: number | TopicOptions): TopicToCreate {
   const options = typeof given === 'number' ? { partitions: given } : given
   if (typeof options !== 'object' || options === null)
@@ -30,7 +33,7 @@ export function topicToCreate(name: string, given: number | TopicOptions): Topic
     throw new ConfigError(
       `topic ${name} has no option name: a result of defineTopic belongs in a list, as in topics: [orders]`,
     )
-  checkOptions(`topic ${name}`, options, TOPIC_OPTIONS)
+  checkTopicOptions(name, options)
   const { partitions = -1, replicationFactor = -1, config = {}, seed } = options
   const topic = { name, partitions, replicationFactor, configs: configTexts(`topic ${name}`, config) }
   return seed === undefined ? topic : seededTopic(topic, seed)

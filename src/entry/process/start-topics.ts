@@ -9,6 +9,7 @@ import { topologyOf } from '../../node/config/topology.ts'
 import type { Node } from '../../node/node.ts'
 import { metadataDirOf, storedVoters } from '../../node/storage/data-dirs.ts'
 import { type SetupWithBackup, startView, writeInitialData } from '../../tools/initial-data/initial-data.ts'
+import { missingSettings } from '../../tools/initial-data/missing-settings.ts'
 import type { ProcessShutdown } from './process-shutdown.ts'
 
 /** Returns whether the node is the only broker and the only controller of its cluster. */
@@ -47,8 +48,8 @@ export function refuseRemoteSeeds(setup: NodeSetup): void {
 }
 
 /**
- * Warns if a topic that was to be created at startup already exists with a different partition count or replication
- * factor.
+ * Warns if a topic that was to be created at startup already exists with a different partition count, replication
+ * factor or config.
  */
 export function warnOfOtherTopics(node: Node, topics: readonly TopicToCreate[], logger: Logger): void {
   const [listener] = node.listeners
@@ -58,6 +59,11 @@ export function warnOfOtherTopics(node: Node, topics: readonly TopicToCreate[], 
     if (partitions === undefined) continue
     const replicas = partitions.get(0)?.replicas.length
     for (const text of differences(wanted, partitions.size, replicas, commands)) logger.warn(text)
+    const settings = missingSettings(node.components!, wanted)
+    if (settings.length > 0)
+      logger.warn(
+        `topic ${wanted.name} exists and keeps its configs, without ${settings.join(' and ')}; to change that, run: ${commands.configureTopic(wanted.name, settings)}`,
+      )
   }
 }
 

@@ -61,3 +61,20 @@ t.test('a wrong file of topics is refused with its cause', async (t) => {
   ]
   for (const [given, message] of refusals) t.throws(() => readTopicsFile(given), { name: 'ConfigError', message })
 })
+
+t.test('a file of topics may be a list, also under the key topics', async (t) => {
+  const list = `- name: orders
+  partitions: 3
+  config: { retention.ms: 9223372036854775807, preallocate: false }
+- { name: 1.10, partitions: 2 }
+- users`
+  const folder = t.testdir({ plain: list, wrapped: `topics:\n${list}` })
+  for (const name of ['plain', 'wrapped']) t.strictSame(readTopicsFile(join(folder, name)), EXPECTED, name)
+  t.strictSame(readTopicsFile('[{"name":"users"}]'), [topic('users')])
+  t.strictSame(readTopicsFile('{"topics":3}'), [topic('topics', { partitions: 3 })], 'a topic may be named topics')
+})
+
+t.test('a file of another shape is refused with an example', async (t) => {
+  for (const given of ['{topics: {a: 1}}', '{version: 1, topics: [a]}', '[{"topic": "a"}]', '{a: {name: a}}'])
+    t.throws(() => readTopicsFile(given), { message: /^(?!.*defineTopic).*\nA file of topics looks like this:\n/ })
+})

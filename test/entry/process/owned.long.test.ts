@@ -6,6 +6,8 @@ import { join } from 'node:path'
 import t from 'tap'
 import { PROGRAM, Program, run } from '../../node/broker-process.ts'
 import { freePortRow } from '../../ports.ts'
+import { until } from '../../until.ts'
+import { runCommand, wordsOf } from '../cli/command.ts'
 
 async function owned(...args: string[]) {
   const program = new Program({ args: ['--owned', '--port', '0', ...args] })
@@ -89,3 +91,21 @@ t.test(
     t.match(await run(['start', '--schema', 'a.avsc']), { code: 1, stderr: /write it as subject=file/ })
   },
 )
+
+t.test('a start warns of the configs that an existing topic lacks, with a command that applies them', async (t) => {
+  const data = ['--data-dir', join(t.testdir(), 'data')]
+  const startWith = (config: object) => owned(...data, '--topics', JSON.stringify({ orders: { config } }))
+  await (await startWith({ preallocate: 'False' })).stop()
+  const wanted = { preallocate: false, 'cleanup.policy': 'compact,delete' }
+  const second = await startWith(wanted)
+  const [, command] = await until(() =>
+    /keeps its configs, without cleanup.policy=compact,delete; to change that, run: odradek (.*)/.exec(
+      second.program.stderr,
+    ),
+  )
+  t.equal((await runCommand(wordsOf(command!))).code, 0)
+  await second.stop()
+  const third = await startWith(wanted)
+  await third.stop()
+  t.notMatch(third.program.stderr, 'keeps its')
+})
