@@ -93,6 +93,14 @@ func (b *Broker) Produce(t testing.TB, topic string, records ...Record) []Offset
 	return written
 }
 
+// Latest returns the same broker, which reads what compaction would leave: the newest record of each key in each
+// partition, without deleted keys.
+func (b *Broker) Latest() *Broker {
+	changed := *b
+	changed.latest = true
+	return &changed
+}
+
 // Messages returns the committed records of a topic.
 func (b *Broker) Messages(t testing.TB, topic string) []Message {
 	t.Helper()
@@ -102,28 +110,61 @@ func (b *Broker) Messages(t testing.TB, topic string) []Message {
 // WaitForMessages returns all committed records of a topic when there are at least count.
 func (b *Broker) WaitForMessages(t testing.TB, topic string, count int) []Message {
 	t.Helper()
-	var messages []Message
-	for _, record := range read[storedRecord](t, b, topic, count, "records") {
-		messages = append(messages, record.message())
-	}
-	return messages
+	return messagesOf(read[storedRecord](t, b, topic, count, "records"))
 }
 
 // WaitForMatches returns the records for which matches is true when there are at least count.
 func (b *Broker) WaitForMatches(t testing.TB, topic string, count int, matches func(Message) bool) []Message {
 	t.Helper()
 	deadline := time.Now().Add(b.timeout)
-	// If too few records come, the broker can say why.
-	for all := b.WaitForMessages(t, topic, count); ; all = b.Messages(t, topic) {
-		selected := slices.DeleteFunc(all, func(message Message) bool { return !matches(message) })
-		if len(selected) >= count {
-			return selected
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("odradek: %d of the %d records of %s match, and the wait needs %d", len(selected), len(all), topic, count)
-		}
-		time.Sleep(50 * time.Millisecond)
+	matching := func(some []Message) []Message {
+		return slices.DeleteFunc(slices.Clone(some), func(message Message) bool { return !matches(message) })
 	}
+	// If too few records come, the broker can say why.
+	all := b.WaitForMessages(t, topic, count)
+	selected, last := matching(all), changes{IsWhole: true}
+	for {
+		mustEnd := len(selected) >= count || time.Now().After(deadline)
+		if mustEnd && last.IsWhole {
+			break
+		}
+		if mustEnd {
+			// Only a whole read has the order of Messages, and lacks what has been removed or replaced.
+			last.Cursor = 0
+		} else {
+			time.Sleep(50 * time.Millisecond)
+		}
+		input := fields{"topic": topic, "format": "records", "latest": b.latest, "cursor": last.Cursor}
+		last = call[changes](t, b, "GET /topics/{topic}/changes", input.withoutZeros())
+		added := messagesOf(last.Records)
+		if last.IsWhole {
+			all = nil
+		}
+		all = append(all, added...)
+		// The function may compare with a variable that another goroutine has set since.
+		if last.IsWhole || len(added) == 0 {
+			selected = matching(all)
+		} else {
+			selected = append(selected, matching(added)...)
+		}
+	}
+	if len(selected) < count {
+		t.Fatalf("odradek: %d of the %d records of %s match, and the wait needs %d", len(selected), len(all), topic, count)
+	}
+	return selected
+}
+
+type changes struct {
+	Cursor  int
+	IsWhole bool
+	Records []storedRecord
+}
+
+func messagesOf(records []storedRecord) (messages []Message) {
+	for _, record := range records {
+		messages = append(messages, record.message())
+	}
+	return messages
 }
 
 // WaitForDecodedMessages is like WaitForMessages, but keys and values are decoded.
@@ -137,6 +178,9 @@ func read[Result any](t testing.TB, b *Broker, topic string, count int, format s
 	input := fields{"topic": topic, "format": format}
 	if count > 0 {
 		input["count"] = count
+	}
+	if b.latest {
+		input["latest"] = true
 	}
 	return call[[]Result](t, b, "GET /topics/{topic}/messages", b.waiting(input))
 }

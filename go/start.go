@@ -87,6 +87,7 @@ type Broker struct {
 
 	timeout time.Duration
 	ignored string
+	latest  bool
 	ofUse   useOptions
 	// isReported says that Use has logged a report, which Start must not repeat.
 	isReported *atomic.Bool

@@ -248,6 +248,25 @@ def test_a_message_gives_its_json(odradek_broker):
         odradek_broker.messages("orders")[2].json()
 
 
+def test_latest_reads_a_table(odradek_broker):
+    def put(key, value):
+        odradek_broker.produce("orders", [{"key": key, "value": value}])
+
+    for key, value in [("lamp", 1), ("desk", 2), ("desk", None)]:
+        put(key, value)
+    assert [(one.key, one.value) for one in odradek_broker.messages("orders", latest=True)] == [(b"lamp", b"1")]
+    # Each new record is written while the wait runs.
+    following = {1: 2, 2: 3}
+
+    def is_three(message):
+        if message.value in following:
+            put("lamp", following.pop(message.value))
+        return message.value == 3
+
+    [found] = odradek_broker.wait_for_messages("orders", where=is_three, decode=True, latest=True)
+    assert (found.key, found.value) == ("lamp", 3)
+
+
 def test_a_wait_ends_under_a_frozen_clock(odradek_broker):
     odradek_broker.produce("orders", ["a lamp"])
     with freeze_time(), pytest.raises(odradek.WaitTimeout, match="selects 0 of the 1"):

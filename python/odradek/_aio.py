@@ -145,11 +145,11 @@ class AsyncControls:
         await end(None, None, None)
 
     @overload
-    async def messages(self, topic: str, *, decode: Literal[True]) -> list[DecodedMessage]: ...
+    async def messages(self, topic: str, *, decode: Literal[True], latest: bool = False) -> list[DecodedMessage]: ...
     @overload
-    async def messages(self, topic: str, *, decode: bool = False) -> list[Message]: ...
-    async def messages(self, topic: str, *, decode: bool = False) -> list[Any]:
-        return await _in_thread(lambda: self._controls.messages(topic, decode=decode))
+    async def messages(self, topic: str, *, decode: bool = False, latest: bool = False) -> list[Message]: ...
+    async def messages(self, topic: str, *, decode: bool = False, latest: bool = False) -> list[Any]:
+        return await _in_thread(lambda: self._controls.messages(topic, decode=decode, latest=latest))
 
     @overload
     async def wait_for_messages(
@@ -159,6 +159,7 @@ class AsyncControls:
         *,
         where: Callable[[DecodedMessage], object] | None = None,
         decode: Literal[True],
+        latest: bool = False,
         timeout: float | None = None,
     ) -> list[DecodedMessage]: ...
     @overload
@@ -169,6 +170,7 @@ class AsyncControls:
         *,
         where: Callable[[Message], object] | None = None,
         decode: bool = False,
+        latest: bool = False,
         timeout: float | None = None,
     ) -> list[Message]: ...
     async def wait_for_messages(
@@ -178,10 +180,11 @@ class AsyncControls:
         *,
         where: Callable[[Any], object] | None = None,
         decode: bool = False,
+        latest: bool = False,
         timeout: float | None = None,
     ) -> list[Any]:
         wait = self._controls.wait_for_messages
-        return await _in_thread(lambda: wait(topic, count, where=where, decode=decode, timeout=timeout))
+        return await _in_thread(lambda: wait(topic, count, where=where, decode=decode, latest=latest, timeout=timeout))
 
 
 class AsyncBroker(AsyncControls):

@@ -198,12 +198,15 @@ class Controls:
         return self._http.post("topics", topic, "messages", records=records_json(records))
 
     @overload
-    def messages(self, topic: str, *, decode: Literal[True]) -> list[DecodedMessage]: ...
+    def messages(self, topic: str, *, decode: Literal[True], latest: bool = False) -> list[DecodedMessage]: ...
     @overload
-    def messages(self, topic: str, *, decode: bool = False) -> list[Message]: ...
-    def messages(self, topic: str, *, decode: bool = False) -> list[Any]:
-        """Returns the committed records of a topic. `decode` uses its formats or the registry, or else parses JSON."""
-        return self._messages(topic, decode)
+    def messages(self, topic: str, *, decode: bool = False, latest: bool = False) -> list[Message]: ...
+    def messages(self, topic: str, *, decode: bool = False, latest: bool = False) -> list[Any]:
+        """Returns the committed records of a topic. `decode` uses its formats or the registry, or else parses JSON.
+
+        With `latest`, only the newest record of each key in each partition is returned, without deleted keys.
+        """
+        return _messages_of(self._read(topic, "messages", decode, latest), decode)
 
     @overload
     def wait_for_messages(
@@ -213,6 +216,7 @@ class Controls:
         *,
         where: Callable[[DecodedMessage], object] | None = None,
         decode: Literal[True],
+        latest: bool = False,
         timeout: float | None = None,
     ) -> list[DecodedMessage]: ...
     @overload
@@ -223,6 +227,7 @@ class Controls:
         *,
         where: Callable[[Message], object] | None = None,
         decode: bool = False,
+        latest: bool = False,
         timeout: float | None = None,
     ) -> list[Message]: ...
     def wait_for_messages(
@@ -232,27 +237,37 @@ class Controls:
         *,
         where: Callable[[Any], object] | None = None,
         decode: bool = False,
+        latest: bool = False,
         timeout: float | None = None,
     ) -> list[Any]:
         """Returns all committed records when there are at least `count`. `where` selects the records that count."""
         warn_on_event_loop("wait_for_messages")
-        if where is None:
-            return self._messages(topic, decode, count=count, timeout_ms=_ms(timeout))
         remaining = DEFAULT_TIMEOUT if timeout is None else timeout
         deadline = monotonic() + remaining
         # If too few records come, the broker can say why.
-        messages = self._messages(topic, decode, count=count, timeout_ms=_ms(timeout))
+        first = self._read(topic, "messages", decode, latest, count=count, timeout_ms=_ms(timeout))
+        messages = _messages_of(first, decode)
+        if where is None:
+            return messages
+        selected, cursor, is_whole = list(filter(where, messages)), None, True
         while True:
-            selected = [message for message in messages if where(message)]
-            if len(selected) >= count:
-                return selected
             # The pauses are counted too, since freezegun stops the clock.
-            if remaining <= 0 or monotonic() >= deadline:
-                found = f"{len(selected)} of the {len(messages)} records of {topic}"
-                raise WaitTimeout(f"`where` selects {found}, and the wait needs {count}")
-            sleep(POLL_SECONDS)
-            remaining -= POLL_SECONDS
-            messages = self._messages(topic, decode)
+            must_end = len(selected) >= count or remaining <= 0 or monotonic() >= deadline
+            if must_end and is_whole:
+                break
+            if not must_end:
+                sleep(POLL_SECONDS)
+                remaining -= POLL_SECONDS
+            # Only a whole read has the order of `messages`, and lacks what has been removed or replaced.
+            changes = self._read(topic, "changes", decode, latest, cursor=None if must_end else cursor)
+            added, cursor, is_whole = _messages_of(changes["records"], decode), changes["cursor"], changes["is_whole"]
+            messages = added if is_whole else messages + added
+            # `where` may compare with a variable that another thread has set since.
+            selected = [*filter(where, messages)] if is_whole or not added else [*selected, *filter(where, added)]
+        if len(selected) >= count:
+            return selected
+        found = f"{len(selected)} of the {len(messages)} records of {topic}"
+        raise WaitTimeout(f"`where` selects {found}, and the wait needs {count}")
 
     def wait_for_group(
         self, group_id: str, *, members: int = 1, service: bool = False, timeout: float | None = None
@@ -384,9 +399,13 @@ class Controls:
         """Replaces all topics and groups with the contents of a snapshot."""
         self._http.post("snapshots", name, "restore")
 
-    def _messages(self, topic: str, decode: bool, **wait: object) -> list[Message]:
-        records = self._http.get("topics", topic, "messages", format="parts" if decode else "records", **wait)
-        if not decode:
-            return [message_of(record) for record in records]
-        warn_of_notes(records)
-        return [decoded_message_of(record) for record in records]
+    def _read(self, topic: str, route: str, decode: bool, latest: bool, **fields: object) -> Any:
+        form = "parts" if decode else "records"
+        return self._http.get("topics", topic, route, format=form, latest="true" if latest else None, **fields)
+
+
+def _messages_of(records: list[Fields], decode: bool) -> list[Message]:
+    if not decode:
+        return [message_of(record) for record in records]
+    warn_of_notes(records)
+    return [decoded_message_of(record) for record in records]

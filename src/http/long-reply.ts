@@ -13,9 +13,12 @@ const STREAM_ABOVE_BYTES = 1024 * 1024
 /** A JSON list whose items are produced only as fast as the client reads them. */
 export class PagedList {
   readonly pages: () => AsyncIterable<readonly unknown[]>
+  /** Makes the list the last field of an object, whose other fields are those of `head`. */
+  readonly within: { readonly head: object; readonly field: string } | undefined
 
-  constructor(pages: PagedList['pages']) {
+  constructor(pages: PagedList['pages'], within?: PagedList['within']) {
     this.pages = pages
+    this.within = within
   }
 }
 
@@ -57,14 +60,14 @@ async function* chunksOf(parts: AsyncIterable<Pieces> | Pieces[]): AsyncGenerato
   yield Buffer.from(`${text}\n`)
 }
 
-async function* pagedPieces({ pages }: PagedList): AsyncGenerator<Pieces> {
+async function* pagedPieces({ pages, within }: PagedList): AsyncGenerator<Pieces> {
   let count = 0
-  yield ['[']
+  yield [within ? JSON.stringify({ ...within.head, [within.field]: [] }).slice(0, -2) : '[']
   for await (const page of pages()) {
     yield itemPieces(page, count)
     count += page.length
   }
-  yield [']']
+  yield [within ? ']}' : ']']
 }
 
 const mayBeLong = (value: unknown): boolean =>

@@ -107,6 +107,27 @@ func TestRecordsKeepEveryByte(t *testing.T) {
 	equal(t, len(broker.Messages(t, "orders")), 0)
 }
 
+func TestLatestReadsATable(t *testing.T) {
+	broker := start(t, odradektest.Topic("stock", 1))
+	put := func(key string, value []byte) {
+		broker.Produce(t, "stock", odradektest.Record{Key: []byte(key), Value: value})
+	}
+	put("lamp", []byte("1"))
+	put("desk", []byte("2"))
+	put("desk", nil)
+	equal(t, broker.Latest().Messages(t, "stock"), broker.Messages(t, "stock")[:1])
+	// Each new record is written while the wait runs.
+	next := map[string]string{"1": "2", "2": "3"}
+	found := broker.Latest().WaitForMatches(t, "stock", 1, func(m odradektest.Message) bool {
+		if value, has := next[string(m.Value)]; has {
+			delete(next, string(m.Value))
+			put("lamp", []byte(value))
+		}
+		return string(m.Value) == "3"
+	})
+	equal(t, found, broker.Messages(t, "stock")[4:])
+}
+
 func TestSchemasEncodeAndDecode(t *testing.T) {
 	schema := filepath.Join(t.TempDir(), "order.avsc")
 	equal(t, os.WriteFile(schema, []byte(`{"type":"record","name":"Order","fields":[{"name":"id","type":"int"}]}`), 0o600), nil)

@@ -4,7 +4,6 @@ import { isTestContext } from '../../tools/controls/clear.ts'
 import type { MessageTest, MessageWaitOptions } from '../../tools/controls/controls.ts'
 import type { ControlsAddress } from '../../tools/controls/remote/call-route.ts'
 import { type TypedRead, topicControl } from '../../tools/controls/typed-topic.ts'
-import { checkOptionNames } from '../../tools/local-cluster/waits.ts'
 import { ConfigError } from './errors.ts'
 import { checkOptions } from './option-checks.ts'
 import type { ConnectOptions, RemoteControls, RemoteFault } from './remote-types.ts'
@@ -114,10 +113,8 @@ function recordControls(
   const remote = () => import('../../tools/controls/remote/remote-records.ts')
   const formatOf = ({ decode }: { decode?: boolean }) => (decode ? 'decoded-parts' : 'records')
   const produce: Call = async (topic, records) => (await remote()).produce(address, topic, records)
-  const messages: Call = async (topic, options = {}) => {
-    if (typeof options !== 'number') checkOptionNames(options, ['decode'])
-    return (await remote()).messages({ address, topic, format: formatOf(options) })
-  }
+  const messages: Call = async (topic, options = {}) =>
+    (await remote()).messages({ address, topic, format: formatOf(options ?? {}) }, options)
   const waitForMessages: Call = async (topic, goal: number | MessageTest, options: MessageWaitOptions = {}) =>
     (await remote()).waitForMessages({ address, topic, format: formatOf(options as object) }, goal, options)
   const topic = topicControl((name) => {
@@ -125,7 +122,7 @@ function recordControls(
       ({ address, topic: name, format: `${decoding}-parts`, convert }) as const
     return {
       produce: (records) => produce(name, records),
-      messages: async (read) => (await remote()).messages(of(read)),
+      messages: async (options, read) => (await remote()).messages(of(read), options),
       waitForMessages: async (goal, options, read) => (await remote()).waitForMessages(of(read), goal, options),
     }
   })

@@ -119,7 +119,15 @@ export interface FindingsOptions {
   readonly ignore?: readonly FindingKind[] | undefined
 }
 
-export interface MessageWaitOptions extends WaitOptions {
+export interface ReadOptions {
+  /**
+   * Reads what compaction would leave: the newest record of each key in each partition, without deleted keys and without
+   * records that have no key.
+   */
+  readonly latest?: boolean | undefined
+}
+
+export interface MessageWaitOptions extends WaitOptions, ReadOptions {
   /** When `waitForMessages` is called with a predicate, it waits until this many records match. The default is 1. */
   readonly count?: number
 }
@@ -272,9 +280,10 @@ export interface TestControls {
    * records of each partition keep their order.
    */
   messages(topic: string): Promise<StoredMessage[]>
-  messages(topic: string, options: DecodeOptions): Promise<DecodedMessage[]>
+  messages(topic: string, options: ReadOptions & DecodeOptions): Promise<DecodedMessage[]>
   /** @deprecated A value without a schema id is text, whatever `Value` says. `topic<Value>(name)` gives the object. */
-  messages<Value = unknown>(topic: string, options: DecodeOptions): Promise<DecodedMessage<Value>[]>
+  messages<Value = unknown>(topic: string, options: ReadOptions & DecodeOptions): Promise<DecodedMessage<Value>[]>
+  messages(topic: string, options: ReadOptions): Promise<StoredMessage[]>
   /**
    * Waits for records in a topic. If `goal` is a number, resolves with all of the topic's records once there are at
    * least that many. If `goal` is a predicate, resolves with the matching records once there are `options.count` of

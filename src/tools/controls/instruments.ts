@@ -56,7 +56,7 @@ import { createTestRun, testRuns, type WaitDefaults } from './test-run.ts'
 import { topicControl } from './typed-topic.ts'
 import { expectStop, waitForGroup, waitForNoLag } from './waits/group-waits.ts'
 import { waitForIdle } from './waits/idle-wait.ts'
-import { type MessageSources, messagePages, messagesOf, typedReads, waitForMessages } from './waits/message-waits.ts'
+import { type MessageSources, messagesOf, PagedReads, typedReads, waitForMessages } from './waits/message-waits.ts'
 import { waitForPartition } from './waits/partition-waits.ts'
 
 const DEFAULT_SNAPSHOT = 'default'
@@ -111,6 +111,7 @@ export class Instruments {
   readonly #known: KnownGroups
   readonly #idleWarnings: IdleWarnings
   readonly #sources: GroupSources & MessageSources
+  readonly #pagedReads: PagedReads
   readonly #defaults: WaitDefaults
   readonly #notes = new TestNotes()
   readonly #traffic = new ConsumerTraffic()
@@ -159,7 +160,15 @@ export class Instruments {
     const brokers = () => nodes().flatMap(({ broker }) => broker ?? [])
     this.#activity = new ActivityLog(brokers, () => this.#wallMs)
     const { journals, requestLog: requests } = this.#activity
-    this.#sources = { view: this.#view, known: this.#known, coming: this.#comingWrites, journals, requests }
+    this.#sources = {
+      view: this.#view,
+      known: this.#known,
+      coming: this.#comingWrites,
+      journals,
+      requests,
+      missed: this.#notes.missed,
+    }
+    this.#pagedReads = new PagedReads(this.#sources)
     waits.historyOf = async (subject) => {
       // A test whose wait is in vain has used the broker, even if no client has.
       this.#notes.hasActivity = true
@@ -208,7 +217,10 @@ export class Instruments {
       controls: this.controls,
       waitTimeoutMs: this.#options.waitTimeoutMs,
       formats: this.#view.formats,
-      messagePages: (topic, options) => messagePages(this.#sources, topic, this.#timed(options)),
+      reads: {
+        messages: (topic, options) => this.#pagedReads.messages(topic, this.#timed(options)),
+        changes: (...args) => this.#pagedReads.changes(...args),
+      },
       tests: () => this.#loadRemoteTests(),
       members: this.#options.members,
       chaos: this.#options.chaos?.controls,

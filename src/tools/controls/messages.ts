@@ -1,8 +1,10 @@
 import { AbortedTransactions } from '../../../protocol/records/aborted-transactions.ts'
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
 import { type DecodedRecord, readRecords } from '../../../protocol/records/record.ts'
+import { ownLoopTurn } from '../../base/system/loop-turns.ts'
 import { countWhile } from '../../log/segment/indexes/index-file.ts'
 import type { Partition } from '../../replica/partition.ts'
+import { LatestRecords, TooManyKeysError } from '../records/latest.ts'
 import { messageOf } from '../records/messages.ts'
 import type { StoredMessage } from './controls.ts'
 
@@ -11,14 +13,25 @@ const READ_BYTES = 1024 * 1024
 const MERGE_READ_BYTES = 4 * 1024 * 1024
 /** A page ends when it reaches either size. */
 const PAGE = { records: 500, bytes: 256 * 1024 }
+const FOLDED_IN_TURN = 10_000
+
+/** Offsets in the log of a partition's leader. */
+export interface LogRange {
+  readonly partition: Partition
+  readonly from: number
+  readonly upTo: number
+}
+
+export const wholeLogs = (partitions: readonly Partition[]): LogRange[] =>
+  partitions.map((partition) => ({ partition, from: 0, upTo: partition.log.lastStableOffset() }))
 
 /**
- * Yields, in pages, the records that a consumer with read_committed would get from the leaders of the given partitions.
+ * Yields, in pages, the records that a consumer with read_committed would get from the given ranges.
  * The records of different partitions are merged by timestamp, and the records of each partition keep their order.
  */
-export async function* committedPages(partitions: readonly Partition[]): AsyncGenerator<StoredMessage[], void, void> {
-  const readBytes = Math.min(READ_BYTES, Math.ceil(MERGE_READ_BYTES / partitions.length))
-  const all = partitions.map((partition) => new RecordCursor(partition, readBytes))
+export async function* committedPages(ranges: readonly LogRange[]): AsyncGenerator<StoredMessage[], void, void> {
+  const readBytes = Math.min(READ_BYTES, Math.ceil(MERGE_READ_BYTES / ranges.length))
+  const all = ranges.map((range) => new RecordCursor(range, readBytes))
   await Promise.all(all.map((cursor) => cursor.nextBatch()))
   const cursors = all.filter(({ record }) => record !== undefined).sort(latestFirst)
   while (cursors.length > 0) {
@@ -51,10 +64,10 @@ class RecordCursor {
   readonly #batches: AsyncGenerator<BatchView, void, void>
   #records: Iterator<DecodedRecord> | undefined
 
-  constructor(partition: Partition, readBytes: number) {
+  constructor({ partition, from, upTo }: LogRange, readBytes: number) {
     this.partition = partition
-    this.#startOffset = partition.log.logStartOffset
-    this.#batches = committedBatches(partition, { readBytes })
+    this.#startOffset = Math.max(partition.log.logStartOffset, from)
+    this.#batches = committedBatches(partition, { from, upTo, readBytes })
   }
 
   nextInBatch(): boolean {
@@ -77,11 +90,11 @@ class RecordCursor {
 }
 
 /** Counts the records that `committedPages` would yield, but stops when it has found `enough`. */
-export async function countCommitted(partitions: readonly Partition[], enough: number): Promise<number> {
+export async function countCommitted(ranges: readonly LogRange[], enough: number): Promise<number> {
   let count = 0
-  for (const partition of partitions) {
+  for (const { partition, ...range } of ranges) {
     const { logStartOffset } = partition.log
-    for await (const batch of committedBatches(partition)) {
+    for await (const batch of committedBatches(partition, range)) {
       if (!batch.isControl) count += countFrom(batch, logStartOffset)
       if (count >= enough) return count
     }
@@ -96,12 +109,54 @@ function countFrom(batch: BatchView, startOffset: number): number {
   return count
 }
 
-/** Yields a partition's batches, skipping those of aborted transactions. Stops at the first open transaction. */
+/** Adds the committed records of these ranges to the latest of each key. @throws RangeError past its limits */
+export async function foldLatest(ranges: readonly LogRange[], latest = new LatestRecords()): Promise<LatestRecords> {
+  let unpaused = 0
+  for (const { partition, ...range } of ranges) {
+    const { topic, index, log } = partition
+    for await (const batch of committedBatches(partition, range)) {
+      if (batch.isControl) continue
+      const records = [...readRecords(batch)].filter(({ offset }) => offset >= log.logStartOffset)
+      try {
+        latest.add({ topic, partition: index }, records)
+      } catch (cause) {
+        if (!(cause instanceof TooManyKeysError)) throw cause
+        throw new RangeError(`${cause.message}, which is the limit of latest: read it with a consumer`, { cause })
+      }
+      unpaused += records.length
+      if (unpaused < FOLDED_IN_TURN) continue
+      unpaused = 0
+      await ownLoopTurn()
+    }
+  }
+  return latest
+}
+
+/** Yields the latest records in pages. `from` is as for `LatestRecords.records`. */
+export function* latestPages(
+  latest: LatestRecords,
+  from?: (partition: number) => number,
+): Generator<StoredMessage[], void, void> {
+  let [page, bytes] = [[] as StoredMessage[], 0]
+  for (const { topic, partition, record } of latest.records(from)) {
+    page.push(messageOf({ topic, index: partition }, record))
+    bytes += bytesOf(record)
+    if (page.length < PAGE.records && bytes < PAGE.bytes) continue
+    yield page
+    ;[page, bytes] = [[], 0]
+  }
+  if (page.length > 0) yield page
+}
+
+/**
+ * Yields a partition's batches, skipping those of aborted transactions, or with `aborted` only those. Stops at the first
+ * open transaction.
+ */
 export async function* committedBatches(
   { log }: Partition,
-  { from = 0, readBytes = READ_BYTES } = {},
+  { from = 0, upTo: end = Infinity, readBytes = READ_BYTES, aborted = false } = {},
 ): AsyncGenerator<BatchView, void, void> {
-  const upTo = log.lastStableOffset()
+  const upTo = Math.min(end, log.lastStableOffset())
   for (let offset = from; ; ) {
     // Skip ahead to the log start offset, since retention may have deleted records since the previous read.
     offset = Math.max(offset, log.logStartOffset)
@@ -111,7 +166,7 @@ export async function* committedBatches(
     const transactions = new AbortedTransactions(slice.abortedTransactions ?? [])
     for (const batch of batches(Buffer.concat(slice.records))) {
       offset = batch.nextOffset
-      if (!transactions.has(batch)) yield batch
+      if (transactions.has(batch) === aborted) yield batch
     }
   }
 }

@@ -3,7 +3,7 @@
 import type { ProducedRecord } from '../local-cluster/types.ts'
 import type { Format, Partitioner } from '../records/format-types.ts'
 import type { StoredMessage } from '../records/message-types.ts'
-import type { MessageWaitOptions, RecordFields } from './controls.ts'
+import type { MessageWaitOptions, ReadOptions, RecordFields } from './controls.ts'
 import type { StandardSchema } from './topic-types.ts'
 
 /** A Buffer, in a project that has the types of Node.js. */
@@ -102,7 +102,9 @@ export interface DefinedMessage<Key, Value> extends Omit<StoredMessage, 'key' | 
 export interface DefinedTopic<KeyInput, Key, Input, Value> {
   readonly name: string
   produce(records: readonly DefinedRecord<KeyInput, Input>[]): Promise<ProducedRecord[]>
-  messages(): Promise<DefinedMessage<Key, Value>[]>
+  /** No tombstone is among the latest records. */
+  messages(options: { readonly latest: true }): Promise<DefinedMessage<Key, Exclude<Value, null>>[]>
+  messages(options?: ReadOptions): Promise<DefinedMessage<Key, Value>[]>
   /** Resolves with all records once there are `goal` of them, or with those for which `goal` returns true. */
   waitForMessages<const Goal extends number | ((message: DefinedMessage<Key, Value>) => unknown)>(
     goal: Goal,

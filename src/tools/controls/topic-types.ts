@@ -1,7 +1,7 @@
 // These types are published with the package, so this file must not import the broker's implementation.
 import type { ProducedRecord } from '../local-cluster/types.ts'
 import type { StoredMessage } from '../records/message-types.ts'
-import type { MessageWaitOptions, RecordFields } from './controls.ts'
+import type { MessageWaitOptions, ReadOptions, RecordFields } from './controls.ts'
 
 /** What Zod, Valibot, ArkType and other libraries implement: version 1 of standardschema.dev. */
 export interface StandardSchema<Input = unknown, Output = Input> {
@@ -41,7 +41,7 @@ export interface TypedMessage<Value> extends Omit<StoredMessage, 'key' | 'value'
 export interface TypedTopic<Input, Output = Input> {
   readonly name: string
   produce(records: readonly TypedRecord<Input>[]): Promise<ProducedRecord[]>
-  messages(): Promise<TypedMessage<Output>[]>
+  messages(options?: ReadOptions): Promise<TypedMessage<Output>[]>
   /** Resolves with all records once there are `goal` of them, or with those for which `goal` returns true. */
   waitForMessages(
     goal: number | ((message: TypedMessage<Output>) => unknown),

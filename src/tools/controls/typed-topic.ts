@@ -3,7 +3,14 @@ import { beforeConversion } from '../records/copies.ts'
 import type { TypedDecoding } from '../records/decode-parts.ts'
 import { convertedMessage, placeOf } from '../records/messages.ts'
 import { withCallSites } from './call-site.ts'
-import type { MessageTest, MessageWaitOptions, ProducedRecord, StoredMessage, TestControls } from './controls.ts'
+import type {
+  MessageTest,
+  MessageWaitOptions,
+  ProducedRecord,
+  ReadOptions,
+  StoredMessage,
+  TestControls,
+} from './controls.ts'
 import { checkDefinition, isStandardSchema } from './define-topic.ts'
 import type { TopicDefinition } from './topic-definition.ts'
 import type { StandardSchema } from './topic-types.ts'
@@ -21,7 +28,7 @@ export interface TypedRead {
 /** A topic in this process or in another. */
 export interface TopicSource {
   produce(records: readonly unknown[]): Promise<ProducedRecord[]>
-  messages(read: TypedRead): Promise<StoredMessage[]>
+  messages(options: ReadOptions, read: TypedRead): Promise<StoredMessage[]>
   waitForMessages(goal: number | MessageTest, options: MessageWaitOptions, read: TypedRead): Promise<StoredMessage[]>
 }
 
@@ -59,7 +66,7 @@ function namedTopic(schema: StandardSchema | undefined, source: TopicSource) {
         await checked(value, `produce, record ${index + 1}: the value`)
       return source.produce(records.map((record) => ({ ...record, typed: true })))
     },
-    messages: () => source.messages(read),
+    messages: (options: ReadOptions = {}) => source.messages(options, read),
     waitForMessages: (goal: number | MessageTest, options: MessageWaitOptions = {}) =>
       source.waitForMessages(goal, options, read),
   }
@@ -81,7 +88,7 @@ function definedTopic(definition: TopicDefinition, source: TopicSource) {
       lastEncodings.set(definition, encoding)
       return source.produce(await encoding)
     },
-    messages: async () => source.messages(await read()),
+    messages: async (options: ReadOptions = {}) => source.messages(options, await read()),
     waitForMessages: async (goal: number | MessageTest, options: MessageWaitOptions = {}) =>
       source.waitForMessages(goal, options, await read()),
   }

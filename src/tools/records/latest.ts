@@ -2,6 +2,7 @@
 import type { DecodedRecord } from '../../../protocol/records/record.ts'
 import { MIB } from '../../base/byte-size.ts'
 import { withCommas } from '../../base/words.ts'
+import { mergedByTime } from './merged.ts'
 
 export interface LatestLimits {
   /** The number of live keys, in all partitions together. */
@@ -10,7 +11,7 @@ export interface LatestLimits {
   readonly bytes: number
 }
 
-export const LATEST_LIMITS: LatestLimits = { keys: 1_000_000, bytes: 256 * MIB }
+const LATEST_LIMITS: LatestLimits = { keys: 1_000_000, bytes: 256 * MIB }
 
 /** What a header counts beside its name and value, since a record can have millions of empty ones. */
 const HEADER_BYTES = 64
@@ -118,22 +119,29 @@ export class LatestRecords {
     entry.hasAppendTime = hasAppendTime === true
   }
 
+  /** Returns whether a record is still the newest of its key. */
+  holds({ topic, partition }: Source, offset: number, key: Uint8Array): boolean {
+    return this.#topics.get(topic)?.get(partition)?.get(Buffer.from(key).toString('latin1'))?.offset === offset
+  }
+
   /**
-   * Yields the records as a read of the fully compacted log would: partitions are merged by timestamp, and each keeps
-   * its order. Records that are added after the first step do not belong to the result.
+   * Yields the records of one topic after another, as a read of the fully compacted log would: partitions are merged by
+   * timestamp, and each keeps its order. Add nothing before the last record has been taken.
+   *
+   * @param from returns the first offset that is wanted of a partition
    */
-  *records(): Generator<LatestRecord, void, void> {
-    const ranked: { topic: string; partition: number; entry: Entry; rank: number }[] = []
-    for (const [topic, tables] of this.#topics)
-      for (const [partition, table] of [...tables].sort(([one], [other]) => one - other)) {
-        let rank = Number.NEGATIVE_INFINITY
-        for (const entry of [...table.values()].sort((one, other) => one.offset - other.offset)) {
-          rank = Math.max(rank, entry.timestamp)
-          ranked.push({ topic, partition, entry: { ...entry }, rank })
-        }
-      }
-    ranked.sort((one, other) => one.rank - other.rank)
-    for (const { topic, partition, entry } of ranked) yield { topic, partition, record: recordOf(entry) }
+  *records(from: (partition: number) => number = () => 0): Generator<LatestRecord, void, void> {
+    for (const [topic, tables] of this.#topics) {
+      const found = [...tables].flatMap(([partition, table]) => {
+        const first = from(partition)
+        return [...table.values()]
+          .filter(({ offset }) => offset >= first)
+          .sort((one, other) => one.offset - other.offset)
+          .map((entry) => ({ partition, timestampMs: entry.timestamp, entry }))
+      })
+      for (const { partition, entry } of mergedByTime(found, (one) => one))
+        yield { topic, partition, record: recordOf(entry) }
+    }
   }
 }
 

@@ -52,13 +52,13 @@ export async function firstUnread(
   return undefined
 }
 
-export function describeRecord({ topic, partition, offset: from, batch }: Unread): string {
+export function describeRecord({ topic, partition, offset: from, batch }: Omit<Unread, 'end'>): string {
   for (const { offset, key } of readRecords(batch))
     if (offset >= from) return `offset ${offset} of ${topic}-${partition} (${describeKey(key)})`
   return `offset ${from} of ${topic}-${partition}`
 }
 
-const describeKey = (key: Buffer | null): string =>
+export const describeKey = (key: Buffer | null): string =>
   key === null
     ? 'no key'
     : `key ${safeLine(JSON.stringify(key.toString('utf8', 0, MAX_KEY_BYTES)), Infinity)}${key.length > MAX_KEY_BYTES ? '…' : ''}`

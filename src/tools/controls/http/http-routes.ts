@@ -4,7 +4,7 @@ import { checkEmbeddedJson } from '../../../http/body.ts'
 import { type Endpoint, endpointsOf } from '../../../http/endpoint.ts'
 import { type InputOf, optional, required } from '../../../http/fields.ts'
 import { PagedList } from '../../../http/long-reply.ts'
-import { list } from '../../../http/shape.ts'
+import { boolean, integer, list, object } from '../../../http/shape.ts'
 import type { FindingKind } from '../../findings/finding.ts'
 import { DEFAULT_TIMEOUT_MS } from '../../local-cluster/waits.ts'
 import type { Decoding } from '../../records/decode-parts.ts'
@@ -15,7 +15,7 @@ import type { ChaosTimeline } from '../chaos-timeline.ts'
 import type { EventSelection, RecordToProduce, RunningNode, StoredMessage, TestControls } from '../controls.ts'
 import { memberOf } from '../members.ts'
 import { bigintJsonOf, decodedJsonOf, httpPartsJsonOf, partsJsonOf, recordJsonOf } from '../remote/message-json.ts'
-import type { MessagePages, PageOptions } from '../waits/message-waits.ts'
+import type { MessagePages, PagedReads, PageOptions } from '../waits/message-waits.ts'
 import { CHAOS_ROUTES, type HttpChaos } from './chaos-routes.ts'
 import { ref } from './http-schemas.ts'
 import { TEST_ROUTES, type WithTests } from './test-routes.ts'
@@ -25,8 +25,8 @@ export interface Controlled extends WithTests {
   readonly controls: TestControls
   readonly waitTimeoutMs?: number | undefined
   readonly formats?: StatedFormats
-  /** Reads a topic in pages. The console lacks this function, and does not serve the route that needs it. */
-  readonly messagePages?: (topic: string, options: PageOptions) => Promise<MessagePages>
+  /** Reads a topic in pages. The console lacks this, and does not serve the routes that need it. */
+  readonly reads?: Pick<PagedReads, 'messages' | 'changes'>
   /**
    * Returns the nodes that a test can stop and start. This function is defined only if the whole cluster runs in this
    * process.
@@ -79,14 +79,23 @@ function addFault({ controls: { faults } }: Controlled, input: InputOf<typeof FA
   return shown(delayMs === undefined ? faults.disconnect(api, options) : faults.delay(api, delayMs, options))
 }
 
-const MESSAGES_FIELDS = {
-  count: optional('integer', 'Number of records to wait for; default 0.'),
-  timeoutMs: TIMEOUT,
+const READ_FIELDS = {
+  latest: optional('boolean', 'Only the newest record of each key in each partition, without deleted keys.'),
   format: optional(
     'string',
     "text (the default); records for all headers, and bytes as base64; decoded for JSON, by the topic's formats and the schema registry. The packages for tests use the formats that end with parts; decoded-records and typed-records serve their earlier releases.",
   ),
 }
+
+const MESSAGES_FIELDS = {
+  count: optional('integer', 'Number of records to wait for; default 0.'),
+  timeoutMs: TIMEOUT,
+  ...READ_FIELDS,
+}
+
+const CHANGES_FIELDS = { cursor: optional('integer', 'The cursor of the last answer.'), ...READ_FIELDS }
+
+const MESSAGE_LIST = list({ anyOf: [ref('Message'), ref('Record'), ref('DecodedMessage')] })
 
 type MessageFormat = readonly [Decoding | undefined, (message: StoredMessage, parts: ReadParts) => unknown]
 
@@ -104,15 +113,14 @@ const MESSAGE_FORMATS: Readonly<Record<string, MessageFormat>> = {
   'typed-records': ['typed', bigintJsonOf],
 }
 
-async function readMessages(
-  { messagePages }: Controlled,
-  { format = 'text', ...wait }: InputOf<typeof MESSAGES_FIELDS>,
-  path: { readonly topic: string },
-): Promise<PagedList> {
+function readingOf(format = 'text'): Pick<PageOptions, 'decode' | 'logsNotes'> {
   if (!Object.hasOwn(MESSAGE_FORMATS, format))
     throw new TypeError(`format must be text, records or decoded, got ${format}`)
+  return { decode: MESSAGE_FORMATS[format]![0], logsNotes: format === 'decoded' }
+}
+
+async function listOf({ pages }: MessagePages, format = 'text'): Promise<PagedList> {
   const [decode, jsonOf] = MESSAGE_FORMATS[format]!
-  const pages = await messagePages!(path.topic, { ...wait, decode, logsNotes: format === 'decoded' })
   // A record that cannot be decoded must be found before the status is sent.
   if (decode) for await (const _ of pages()) await ownLoopTurn()
   return new PagedList(async function* () {
@@ -293,8 +301,9 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
     path: '/topics/{topic}/messages',
     doc: 'Returns the committed records of a topic, when it has at least `count`.',
     fields: MESSAGES_FIELDS,
-    returns: list({ anyOf: [ref('Message'), ref('Record'), ref('DecodedMessage')] }),
-    run: readMessages,
+    returns: MESSAGE_LIST,
+    run: async ({ reads }, { format, ...wait }, { topic }) =>
+      listOf(await reads!.messages(topic, { ...wait, ...readingOf(format) }), format),
   }),
   command({
     command: 'wait-for-group',
@@ -499,6 +508,17 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
 export const ALL_ROUTES: readonly ControlEndpoint[] = [
   ...ROUTES,
   ...CHAOS_ROUTES,
+  endpoint({
+    method: 'GET',
+    path: '/topics/{topic}/changes',
+    doc: 'Returns the records since the answer that had this cursor. With isWhole they are all records, and replace the earlier ones.',
+    fields: CHANGES_FIELDS,
+    returns: object({ cursor: integer, isWhole: boolean, records: MESSAGE_LIST }),
+    run: async ({ reads }, { cursor, format, ...options }, { topic }) => {
+      const { pages, ...head } = await reads!.changes(topic, cursor, { ...options, ...readingOf(format) })
+      return new PagedList((await listOf({ pages }, format)).pages, { head, field: 'records' })
+    },
+  }),
   endpoint({
     method: 'POST',
     path: '/topics/{topic}/messages',

@@ -12,12 +12,15 @@ export class TestNotes implements Facts {
   hasActivity = false
   /** The topics with a binary format that the test has read as text. */
   readonly readAsText = new Set<string>()
+  /** The topics for whose records a wait has begun, and has not succeeded. */
+  readonly missed = new Set<string>()
   readonly #unread: string[] = []
 
   beginAfter(control: string): void {
     this.since = `the last ${control}`
     this.warnings = []
     this.readAsText.clear()
+    this.missed.clear()
     this.hasActivity = false
   }
 

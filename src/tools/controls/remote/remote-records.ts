@@ -6,9 +6,10 @@ import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../local-cluster/waits.ts'
 import type { TypedDecoding } from '../../records/decode-parts.ts'
 import { recordsToSend } from '../../records/given-records.ts'
 import type { RecordJson } from '../../records/record-json.ts'
-import type { MessageTest, MessageWaitOptions, ProducedRecord, StoredMessage } from '../controls.ts'
+import type { MessageTest, MessageWaitOptions, ProducedRecord, ReadOptions, StoredMessage } from '../controls.ts'
 import type { Convert } from '../typed-topic.ts'
-import { countOf, passes } from '../waits/message-waits.ts'
+import { passes } from '../waits/awaited-records.ts'
+import { countOf, recordsText, wantsLatest } from '../waits/message-waits.ts'
 import { type ControlsAddress, callRoute } from './call-route.ts'
 import { messageFromJson } from './message-json.ts'
 
@@ -26,11 +27,17 @@ export function produce(address: ControlsAddress, topic: string, given: unknown)
   return callRoute(address, 'POST /topics/{topic}/messages', [topic, records]) as Promise<ProducedRecord[]>
 }
 
-export async function messages(of: RemoteTopic, wait: MessageWaitOptions = {}): Promise<StoredMessage[]> {
-  const { address, topic, format, convert } = of
-  const records = await callRoute(address, 'GET /topics/{topic}/messages', [topic, { ...wait, format }])
+async function converted({ convert }: RemoteTopic, records: unknown): Promise<StoredMessage[]> {
   const found = (records as RecordJson[]).map(messageFromJson)
   return convert?.(found) ?? found
+}
+
+const read = (of: RemoteTopic, route: 'messages' | 'changes', fields: object): Promise<unknown> =>
+  callRoute(of.address, `GET /topics/{topic}/${route}`, [of.topic, { ...fields, format: of.format }])
+
+export async function messages(of: RemoteTopic, options: ReadOptions): Promise<StoredMessage[]> {
+  const latest = wantsLatest(options, of.convert ? [] : ['decode']) || undefined
+  return converted(of, await read(of, 'messages', { latest }))
 }
 
 export async function waitForMessages(
@@ -39,18 +46,34 @@ export async function waitForMessages(
   options: MessageWaitOptions,
 ): Promise<StoredMessage[]> {
   const count = countOf(goal, options, of.convert ? [] : ['decode'])
-  const { timeoutMs } = options
+  const { timeoutMs, latest } = options
   const untilMs = systemClock.monotonicMs() + (timeoutMs ?? DEFAULT_TIMEOUT_MS)
   // If too few records come, the broker can say why.
-  let all = await messages(of, { count, ...(timeoutMs !== undefined && { timeoutMs }) })
+  let all = await converted(of, await read(of, 'messages', { count, timeoutMs, latest }))
   if (typeof goal !== 'function') return all
-  for (; ; all = await messages(of)) {
-    const found = all.filter((message) => passes(goal, message))
-    if (found.length >= count) return found
-    if (systemClock.monotonicMs() >= untilMs)
-      throw new WaitTimeout(
-        `topic ${of.topic} has ${found.length} of ${count} records that pass the test (${all.length} in all)`,
-      )
-    await pause(systemTimers, POLL_MS)
+  const matching = (some: StoredMessage[]) => some.filter((message) => passes(goal, message))
+  let [found, cursor, isWhole] = [matching(all), undefined as number | undefined, true]
+  for (;;) {
+    const mustEnd = found.length >= count || systemClock.monotonicMs() >= untilMs
+    if (mustEnd && isWhole) break
+    // Only a whole read has the order of `messages`, and lacks what has been removed or replaced.
+    if (mustEnd) cursor = undefined
+    else await pause(systemTimers, POLL_MS)
+    const changes = (await read(of, 'changes', { cursor, latest })) as Changes
+    const added = await converted(of, changes.records)
+    ;({ cursor, isWhole } = changes)
+    all = isWhole ? added : all.concat(added)
+    // A predicate may compare with a variable that the test has set since.
+    found = isWhole || added.length === 0 ? matching(all) : found.concat(matching(added))
   }
+  if (found.length >= count) return found
+  throw new WaitTimeout(
+    `topic ${of.topic} has ${found.length} of ${count} ${recordsText(latest)} that pass the test (${all.length} in all)`,
+  )
+}
+
+interface Changes {
+  readonly cursor: number
+  readonly isWhole: boolean
+  readonly records: readonly RecordJson[]
 }

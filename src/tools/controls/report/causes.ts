@@ -12,11 +12,13 @@ import { goneServices, goneText, stalledServices } from '../application/services
 import { describeRecord } from '../application/unread.ts'
 import type { SeenEvent } from '../controls.ts'
 import { heldBack } from '../waits/message-waits.ts'
+import { abortedRecord, splitKey } from './hidden-records.ts'
 import type { TopicContent } from './records.ts'
 import type { ReportSources } from './report.ts'
 
 /** Each group costs several requests and a read of the journals. */
 const MAX_GROUPS = 20
+const MAX_SEARCHED_TOPICS = 20
 
 export interface Observations {
   /** What has kept the application from its work. */
@@ -36,6 +38,7 @@ export async function observationsOf(
     sources,
     gone.map(({ groupId }) => groupId),
   )
+  const hidden = await hiddenRecords(sources, contents)
   // These explain only why the application has done nothing.
   const obstacles = [
     ...unreadInput(sources, events),
@@ -51,6 +54,7 @@ export async function observationsOf(
     ...contents.map(({ name, filled }) => (filled.length > 0 ? misspeltFormats(view, name) : undefined)),
     ...(hasWorked ? [] : obstacles),
     ...groups.causes,
+    ...hidden.causes,
     ...events.filter((event) => event.kind === 'began' && event.abandoned).map(({ text }) => text),
     ...lastingRefusals(events),
   ]
@@ -62,6 +66,7 @@ export async function observationsOf(
     ...contents.flatMap(({ filled }) => filled.map(heldBack)),
     ...(hasWorked ? obstacles : []),
     ...groups.others,
+    ...hidden.others,
   ]
   return { causes: distinct(causes), others: distinct(others) }
 }
@@ -69,6 +74,19 @@ export async function observationsOf(
 const distinct = (lines: readonly (string | undefined)[]): string[] => [
   ...new Set(lines.filter((line) => line !== undefined)),
 ]
+
+/** A healthy application may abort a transaction, so that is a cause only where a wait misses a record. */
+async function hiddenRecords({ missed }: ReportSources, contents: readonly TopicContent[]): Promise<Observations> {
+  const found: Observations = { causes: [], others: [] }
+  const written = contents.filter(({ filled }) => filled.length > 0)
+  written.sort((one, other) => Number(missed.has(other.name)) - Number(missed.has(one.name)))
+  for (const { name, filled } of written.slice(0, MAX_SEARCHED_TOPICS)) {
+    const [aborted, split] = [await abortedRecord(filled), await splitKey(filled)]
+    if (aborted) found[missed.has(name) ? 'causes' : 'others'].push(aborted)
+    if (split) found.causes.push(split)
+  }
+  return found
+}
 
 /** A topic that the options do not list, beside an empty one with almost its name. */
 function misdirectedWrites({ coming, listedTopics }: ReportSources, contents: readonly TopicContent[]): string[] {

@@ -7,7 +7,7 @@ import { canDecode, decodedParts } from '../../local-cluster/cluster-records.ts'
 import type { ClusterView } from '../../local-cluster/cluster-view.ts'
 import { messageOf } from '../../records/messages.ts'
 import type { StoredMessage } from '../controls.ts'
-import { committedBatches, countCommitted } from '../messages.ts'
+import { committedBatches, countCommitted, wholeLogs } from '../messages.ts'
 import { safeLine, shownData } from './lines.ts'
 
 const MAX_TOPICS = 6
@@ -42,7 +42,7 @@ export async function recordLines(
   const shown = written.slice(0, MAX_TOPICS)
   const lines: string[] = []
   for (const { name, filled } of shown) {
-    const found = await countCommitted(filled, MAX_COUNTED)
+    const found = await countCommitted(wholeLogs(filled), MAX_COUNTED)
     const last = await lastMessages(filled, Math.max(1, Math.floor(MAX_RECORDS / shown.length)))
     const amount = found >= MAX_COUNTED ? `${withCommas(MAX_COUNTED)} or more records` : count(found, 'record')
     const writers = writersOf(name)

@@ -1,24 +1,30 @@
 import type { ComingWrites } from '../../../api/activity/coming-writes.ts'
 import type { RequestLog } from '../../../api/activity/request-log.ts'
+import { BoundedMap } from '../../../base/bounded.ts'
 import { clientText } from '../../../clients/identity.ts'
 import type { Partition } from '../../../replica/partition.ts'
 import { canDecode, decodedParts, misspeltFormats } from '../../local-cluster/cluster-records.ts'
 import { type ClusterView, withRefusal } from '../../local-cluster/cluster-view.ts'
 import { checkOptionNames } from '../../local-cluster/waits.ts'
 import type { Decoding } from '../../records/decode-parts.ts'
+import { LatestRecords } from '../../records/latest.ts'
 import { decodedMessage, placeOf } from '../../records/messages.ts'
 import type { ReadParts } from '../../records/read-parts.ts'
 import type { KnownGroups } from '../application/known-groups.ts'
 import { readElsewhere, writtenElsewhere } from '../application/misdirected.ts'
-import type { DecodeOptions, MessageTest, MessageWaitOptions, StoredMessage, WaitOptions } from '../controls.ts'
-import { committedPages, countCommitted } from '../messages.ts'
+import type { DecodeOptions, MessageTest, MessageWaitOptions, ReadOptions, StoredMessage } from '../controls.ts'
+import { committedPages, countCommitted, foldLatest, type LogRange, latestPages, wholeLogs } from '../messages.ts'
 import type { Convert, TopicSource, TypedRead } from '../typed-topic.ts'
+import { AwaitedRecords } from './awaited-records.ts'
+import { type News, TopicFollower } from './topic-follower.ts'
 
 /**
  * How long to wait for a new leader's high watermark to catch up. Without a timeout, the wait would never end if too
  * few replicas are running.
  */
 const HIGH_WATERMARK_MS = 2000
+/** A wait in another process whose cursor was displaced reads its topic anew. */
+const MAX_CURSORS = 64
 
 /** What a wait for records knows of the clients, to explain why the records are missing. */
 export interface MessageSources {
@@ -26,18 +32,34 @@ export interface MessageSources {
   readonly requests: RequestLog
   readonly coming: ComingWrites
   readonly known: KnownGroups
+  /** The topics for whose records a wait of this test has begun, and has not succeeded. */
+  readonly missed: Set<string>
 }
 
-/** Returns all committed records of a topic. */
+/** Checks the options of `messages`, and returns whether they ask for the latest record of each key. */
+export function wantsLatest(options: ReadOptions, more: readonly string[]): boolean {
+  // `options` is a number if a test calls `topics.map(broker.messages)`, because `map` passes the array index as the
+  // second argument. Skip the validation in that case, so that such a call works.
+  if (typeof options !== 'number') checkOptionNames(options, [...more, 'latest'])
+  const { latest = false } = options
+  if (typeof latest !== 'boolean') throw new TypeError(`latest must be true or false, got ${latest}`)
+  return latest
+}
+
+/** Returns all committed records of a topic, or the latest of each key. */
 export async function messagesOf(
   view: ClusterView,
   topic: string,
-  options: Partial<DecodeOptions> = {},
+  options: ReadOptions & Partial<DecodeOptions> = {},
+  typed?: Convert,
 ): Promise<StoredMessage[]> {
-  // `options` is a number if a test calls `topics.map(broker.messages)`, because `map` passes the array index as the
-  // second argument. Skip the validation in that case, so that such a call works.
-  if (typeof options !== 'number') checkOptionNames(options, ['decode'])
-  return read(await currentPartitions(view, topic), decoderOf(view, topic, options.decode && 'schemas'))
+  const latest = wantsLatest(options, typed ? [] : ['decode'])
+  const ranges = wholeLogs(await currentPartitions(view, topic))
+  const convert = typed ?? decoderOf(view, topic, options.decode && 'schemas')
+  const messages: StoredMessage[] = []
+  for await (const page of latest ? latestPages(await foldLatest(ranges)) : committedPages(ranges))
+    messages.push(...page)
+  return convert(messages)
 }
 
 function ensureDecodable(view: ClusterView, topic: string, decoding: Decoding | undefined): void {
@@ -64,7 +86,7 @@ export function typedReads(sources: MessageSources, topic: string): Omit<TopicSo
     (messages) =>
       decoderOf(view, topic, decoding)(messages).then(convert)
   return {
-    messages: async (how) => read(await currentPartitions(view, topic), parsing(how)),
+    messages: (options, how) => messagesOf(view, topic, options, parsing(how)),
     waitForMessages: (goal, options, how) => waitForMessages(sources, topic, goal, options, parsing(how)),
   }
 }
@@ -79,8 +101,10 @@ async function currentPartitions(view: ClusterView, topic: string): Promise<Part
   return leaders.map(({ partition }) => partition)
 }
 
-/** Reads a topic's committed records from the start, each time that it is called. */
-export type MessagePages = () => AsyncIterable<readonly (readonly [StoredMessage, ReadParts])[]>
+export interface MessagePages {
+  /** Reads the same records each time that it is called. */
+  pages(): AsyncIterable<readonly (readonly [StoredMessage, ReadParts])[]>
+}
 
 export interface PageOptions extends MessageWaitOptions {
   readonly decode: Decoding | undefined
@@ -88,26 +112,56 @@ export interface PageOptions extends MessageWaitOptions {
   readonly logsNotes: boolean
 }
 
-/**
- * Like `messagesOf`, or like `waitForMessages` if `count` is given, but keeps only one page of records in memory at a
- * time.
- */
-export async function messagePages(
-  sources: MessageSources,
-  topic: string,
-  { count, decode, logsNotes, ...wait }: PageOptions,
-): Promise<MessagePages> {
-  const { view } = sources
-  ensureDecodable(view, topic, decode)
-  const partitions = await (count === undefined
-    ? currentPartitions(view, topic)
-    : waitForCount(sources, topic, count, wait))
-  let mustWarn = logsNotes
-  return async function* () {
-    for await (const page of committedPages(partitions)) {
-      const parts = decode && (await decodedParts(view, decode, page))
-      if (mustWarn && parts) mustWarn = !warnOfNote(view, page, parts)
-      yield page.map((message, at) => [message, parts?.[at] ?? {}] as const)
+export interface ChangedPages extends MessagePages {
+  readonly cursor: number
+  readonly isWhole: boolean
+}
+
+/** The reads of the HTTP controls. Without `latest`, they keep only one page of records in memory at a time. */
+export class PagedReads {
+  readonly #sources: MessageSources
+  readonly #followers = new BoundedMap<number, TopicFollower>(MAX_CURSORS)
+  #lastCursor = 0
+
+  constructor(sources: MessageSources) {
+    this.#sources = sources
+  }
+
+  /** Like `messagesOf`, or like `waitForMessages` if `count` is given. */
+  async messages(topic: string, options: PageOptions): Promise<MessagePages> {
+    const { view } = this.#sources
+    ensureDecodable(view, topic, options.decode)
+    if (options.count === undefined) return this.#pagesOf(wholeLogs(await currentPartitions(view, topic)), options)
+    const { partitions, latest } = await waitForCount(this.#sources, topic, options.count, options)
+    return this.#pagesOf(wholeLogs(partitions), options, latest)
+  }
+
+  /** Returns what was written since the answer that had this cursor, or else all records. A cursor serves once. */
+  async changes(topic: string, cursor: number | undefined, options: PageOptions): Promise<ChangedPages> {
+    const { view, missed } = this.#sources
+    ensureDecodable(view, topic, options.decode)
+    missed.add(topic)
+    const follower = this.#followers.get(cursor ?? 0) ?? new TopicFollower()
+    this.#followers.delete(cursor ?? 0)
+    // A reset deletes the topic for a moment.
+    const { isWhole, ranges } = follower.newsOf(view.findTopic(topic) ? await currentPartitions(view, topic) : [])
+    this.#followers.set(++this.#lastCursor, follower)
+    return { cursor: this.#lastCursor, isWhole, ...(await this.#pagesOf(ranges, options)) }
+  }
+
+  async #pagesOf(ranges: readonly LogRange[], options: PageOptions, folded?: LatestRecords): Promise<MessagePages> {
+    const { view } = this.#sources
+    const { decode } = options
+    const latest = folded ?? (options.latest ? await foldLatest(ranges) : undefined)
+    let mustWarn = options.logsNotes
+    return {
+      async *pages() {
+        for await (const page of latest ? latestPages(latest) : committedPages(ranges)) {
+          const parts = decode && (await decodedParts(view, decode, page))
+          if (mustWarn && parts) mustWarn = !warnOfNote(view, page, parts)
+          yield page.map((message, at) => [message, parts?.[at] ?? {}] as const)
+        }
+      },
     }
   }
 }
@@ -119,29 +173,28 @@ function warnOfNote(view: ClusterView, page: readonly StoredMessage[], parts: re
   return at >= 0
 }
 
-function waitForCount(sources: MessageSources, topic: string, count: number, options: WaitOptions) {
-  const { view } = sources
-  const reader = new TopicReader(view, topic, (partitions) => countCommitted(partitions, count))
-  let found = 0
-  const look = async () => {
-    const isEnding = view.hasEndingTransaction
-    found = await reader.read()
-    return found >= count && !isEnding && reader.hasLeaders ? reader.partitions : undefined
-  }
-  const state = () => `topic ${topic} has ${found} of ${count} records`
-  return view.waits.until(look, () => [state(), reader.cause(sources, found)], options, { topic })
-}
+export const recordsText = (latest: boolean | undefined): string => (latest ? 'latest records' : 'records')
 
-async function read(partitions: readonly Partition[], convert: Convert): Promise<StoredMessage[]> {
-  const messages: StoredMessage[] = []
-  for await (const page of committedPages(partitions)) messages.push(...page)
-  return convert(messages)
+function waitForCount(sources: MessageSources, topic: string, count: number, options: MessageWaitOptions) {
+  const wait = new TopicWait(sources, topic)
+  let found = 0
+  let latest: LatestRecords | undefined
+  const read = async ({ isWhole, ranges }: News) => {
+    if (options.latest) latest = await foldLatest(ranges, isWhole ? new LatestRecords() : latest)
+    found = latest?.size ?? (isWhole ? 0 : found) + (await countCommitted(ranges, count))
+  }
+  return wait.until(options, {
+    read,
+    result: () => (found >= count ? { partitions: wait.partitions, latest } : undefined),
+    state: () => [`topic ${topic} has ${found} of ${count} ${recordsText(options.latest)}`, found],
+  })
 }
 
 /** Checks the arguments of `waitForMessages`, and returns the number of records to wait for. */
 export function countOf(goal: number | MessageTest, options: MessageWaitOptions, more: readonly string[]): number {
   const isTest = typeof goal === 'function'
-  checkOptionNames(options, ['timeoutMs', ...(isTest ? ['count'] : []), ...more])
+  checkOptionNames(options, ['timeoutMs', ...(isTest ? ['count'] : []), ...more, 'latest'])
+  wantsLatest({ latest: options.latest }, [])
   const count = isTest ? (options.count ?? 1) : goal
   if (Number.isInteger(count)) return count
   throw new TypeError(`waitForMessages needs a number of records, or a function that tests a record; got ${count}`)
@@ -158,30 +211,23 @@ export async function waitForMessages(
   options: MessageWaitOptions & Partial<DecodeOptions> = {},
   typed?: Convert,
 ): Promise<StoredMessage[]> {
-  const { view } = sources
-  const isTest = typeof goal === 'function'
+  const test = typeof goal === 'function' ? goal : undefined
   const count = countOf(goal, options, typed ? [] : ['decode'])
-  const convert = typed ?? decoderOf(view, topic, options.decode && 'schemas')
-  const reader = new TopicReader(view, topic, (partitions) => read(partitions, convert))
-  let all: StoredMessage[] = []
-  let found: StoredMessage[] = []
-  const look = async () => {
-    const isEnding = view.hasEndingTransaction
-    all = await reader.read()
-    found = isTest ? all.filter((message) => passes(goal, message)) : all
-    return found.length >= count && !isEnding && reader.hasLeaders ? found : undefined
-  }
-  const state = () =>
-    `topic ${topic} has ${found.length} of ${count} records${isTest ? ` that pass the test (${all.length} in all)` : ''}`
-  return view.waits.until(look, () => [state(), reader.cause(sources, all.length)], options, { topic })
-}
-
-export function passes(test: MessageTest, message: StoredMessage): boolean {
-  const result: unknown = test(message)
-  // An async predicate is refused: its promise is truthy, so every record would match.
-  if (typeof (result as Partial<Promise<unknown>> | undefined)?.then === 'function')
-    throw new TypeError('the function of waitForMessages must not be async')
-  return Boolean(result)
+  const convert = typed ?? decoderOf(sources.view, topic, options.decode && 'schemas')
+  const { latest = false } = options
+  let records = new AwaitedRecords(convert, test, latest)
+  return new TopicWait(sources, topic).until(options, {
+    read({ isWhole, ranges }) {
+      if (isWhole) records = new AwaitedRecords(convert, test, latest)
+      return records.read(ranges)
+    },
+    result: () => records.atLeast(count),
+    state() {
+      const { found, total } = records
+      const which = test ? ` that pass the test (${total} in all)` : ''
+      return [`topic ${topic} has ${found} of ${count} ${recordsText(latest)}${which}`, total]
+    },
+  })
 }
 
 function refusedProduce(requests: RequestLog): string | undefined {
@@ -194,56 +240,68 @@ function refusedProduce(requests: RequestLog): string | undefined {
 const noProduce = (requests: RequestLog): string | undefined =>
   requests.list({ api: 'Produce' }).length === 0 ? 'no client has sent a Produce request' : undefined
 
-/**
- * A reader for polling a topic's committed records. The logs are read again only if they have changed since the last
- * poll.
- */
-class TopicReader<Result> {
+interface Goal<Result> {
+  read(news: News): Promise<void>
+  result(): Result | undefined
+  /** Says how far the wait has come, and how many records the topic has. */
+  state(): readonly [text: string, total: number]
+}
+
+/** Polls a topic's committed records. Each look reads only what is new. */
+class TopicWait {
+  partitions: readonly Partition[] = []
   /** A hint for the user about why records may be missing from the last read. Undefined if no reason is known. */
   #obstacle: string | undefined
-  partitions: readonly Partition[] = []
-  hasLeaders = true
-  readonly #view: ClusterView
+  readonly #sources: MessageSources
   readonly #topic: string
-  readonly #read: (partitions: readonly Partition[]) => Promise<Result>
-  #last: { readonly version: string; readonly result: Result } | undefined
+  readonly #follower = new TopicFollower()
 
-  constructor(view: ClusterView, topic: string, read: (partitions: readonly Partition[]) => Promise<Result>) {
-    this.#view = view
+  constructor(sources: MessageSources, topic: string) {
+    this.#sources = sources
     this.#topic = topic
-    this.#read = read
+  }
+
+  async until<Result>(options: MessageWaitOptions, goal: Goal<Result>): Promise<Result> {
+    const [{ view, missed }, topic] = [this.#sources, this.#topic]
+    const look = async () => {
+      const isEnding = view.hasEndingTransaction
+      const hasLeaders = this.#findLeaders()
+      await goal.read(this.#follower.newsOf(this.partitions))
+      return hasLeaders && !isEnding ? goal.result() : undefined
+    }
+    const progress = () => {
+      const [text, total] = goal.state()
+      return [text, this.#cause(total)] as const
+    }
+    missed.add(topic)
+    const result = await view.waits.until(look, progress, options, { topic })
+    missed.delete(topic)
+    return result
   }
 
   /** Returns the likely reason why the topic has only `found` records. */
-  cause({ requests, coming, known }: MessageSources, found: number): string | undefined {
+  #cause(found: number): string | undefined {
+    const { view, requests, coming, known } = this.#sources
     const cause =
       this.#obstacle ??
       refusedProduce(requests) ??
       known.topicsOfTest.map((input) => readElsewhere(known, input)).find(Boolean) ??
       writtenElsewhere(coming, this.#topic) ??
       (found === 0 ? noProduce(requests) : undefined)
-    return withRefusal(this.#view, cause)
+    return withRefusal(view, cause)
   }
 
-  async read(): Promise<Result> {
-    const [view, topic] = [this.#view, this.#topic]
+  /** Returns whether each partition has a leader. */
+  #findLeaders(): boolean {
+    const [{ view }, topic] = [this.#sources, this.#topic]
     const known = view.findTopic(topic)
     const leaders = Array.from({ length: known?.partitions.size ?? 0 }, (_, index) => view.findLeader(topic, index))
-    const partitions = leaders.flatMap((leader) => leader?.partition ?? [])
-    this.partitions = partitions
-    this.hasLeaders = partitions.length === leaders.length
+    this.partitions = leaders.flatMap((leader) => leader?.partition ?? [])
+    const hasLeaders = this.partitions.length === leaders.length
     if (known === undefined) this.#obstacle = view.describeMissing(topic)
-    else if (!this.hasLeaders) this.#obstacle = `${topic}-${leaders.indexOf(undefined)} has no leader`
-    else this.#obstacle = partitions.map(heldBack).find((cause) => cause !== undefined)
-    const bounds = partitions.map(({ index, log }) => [
-      index,
-      log.logStartOffset,
-      log.lastStableOffset(),
-      log.sizeBytes,
-    ])
-    const version = `${known?.id} ${bounds}`
-    if (version !== this.#last?.version) this.#last = { version, result: await this.#read(partitions) }
-    return this.#last.result
+    else if (!hasLeaders) this.#obstacle = `${topic}-${leaders.indexOf(undefined)} has no leader`
+    else this.#obstacle = this.partitions.map(heldBack).find((cause) => cause !== undefined)
+    return hasLeaders
   }
 }
 

@@ -58,6 +58,19 @@ class ControlsTest {
     }
 
     @Test
+    void latestReadsATable() {
+        broker.produce("orders", NewRecord.of("1").key("lamp"), NewRecord.of("2").key("desk"), NewRecord.tombstone("desk"));
+        assertEquals(List.of("1"), broker.latest().messages("orders").stream().map(message -> message.value()).toList());
+        // Each new record is written while the wait runs.
+        var next = new java.util.HashMap<>(Map.of("1", "2", "2", "3"));
+        var found = broker.latest().waitForMessages("orders", 1, message -> {
+            if (next.containsKey(message.value())) broker.produce("orders", NewRecord.of(next.remove(message.value())).key("lamp"));
+            return message.value().equals("3");
+        });
+        assertEquals(List.of("3"), found.stream().map(message -> message.value()).toList());
+    }
+
+    @Test
     void schemasEncodeAndDecode() {
         broker.produce("orders", NewRecord.of("{\"id\":7}").valueSubject("orders-value"));
         assertEquals(0, broker.messages("orders").get(0).valueBytes()[0]);

@@ -2,6 +2,7 @@ package odradek.junit;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -21,17 +22,19 @@ public final class Broker implements AutoCloseable {
     final Http http;
     final Duration timeout;
     private final String ignoredTopics;
+    private final boolean readsLatest;
 
-    private Broker(OwnedProcess process, Duration timeout, String ignoredTopics) {
+    private Broker(OwnedProcess process, Duration timeout, String ignoredTopics, boolean readsLatest) {
         this.process = process;
         this.http = new Http(process.ready.text("controls"));
         this.timeout = timeout;
         this.ignoredTopics = ignoredTopics;
+        this.readsLatest = readsLatest;
     }
 
     /** Starts a broker on a free port without {@link Odradek}. The flags are those of {@code odradek start}. */
     public static Broker start(String... flags) {
-        return new Broker(new OwnedProcess(List.of(flags)), DEFAULT_TIMEOUT, null);
+        return new Broker(new OwnedProcess(List.of(flags)), DEFAULT_TIMEOUT, null, false);
     }
 
     /** Returns when the process has ended and its temporary data is deleted. */
@@ -46,12 +49,17 @@ public final class Broker implements AutoCloseable {
 
     /** Returns the same broker with another limit for its waits. The default is 10 seconds. */
     public Broker withTimeout(Duration timeout) {
-        return new Broker(process, timeout, ignoredTopics);
+        return new Broker(process, timeout, ignoredTopics, readsLatest);
     }
 
     /** Returns the same broker, whose {@code waitForIdle} leaves out the lag and the writes of these topics. */
     public Broker ignoringTopics(String... topics) {
-        return new Broker(process, timeout, joined(topics));
+        return new Broker(process, timeout, joined(topics), readsLatest);
+    }
+
+    /** Returns the same broker, which reads the newest record of each key in each partition, without deleted keys. */
+    public Broker latest() {
+        return new Broker(process, timeout, ignoredTopics, true);
     }
 
     public String bootstrapServers() {
@@ -98,13 +106,29 @@ public final class Broker implements AutoCloseable {
     public List<Message> waitForMessages(String topic, int count, Predicate<Message> where) {
         var deadline = Instant.now().plus(timeout);
         // If too few records come, the broker can say why.
-        for (var all = waitForMessages(topic, count); ; LockSupport.parkNanos(POLL.toNanos()), all = messages(topic)) {
-            var selected = all.stream().filter(where).toList();
-            if (selected.size() >= count) return selected;
-            if (Instant.now().isAfter(deadline) || Thread.currentThread().isInterrupted())
-                throw new OdradekException("the condition selects %d of the %d records of %s, and the wait needs %d"
-                        .formatted(selected.size(), all.size(), topic, count));
+        var all = new ArrayList<>(waitForMessages(topic, count));
+        var selected = new ArrayList<>(all.stream().filter(where).toList());
+        Long cursor = null;
+        for (var isWhole = true; ; ) {
+            var mustEnd = selected.size() >= count || Instant.now().isAfter(deadline);
+            if ((mustEnd && isWhole) || Thread.currentThread().isInterrupted()) break;
+            // Only a whole read has the order of messages(), and lacks what has been removed or replaced.
+            if (mustEnd) cursor = null;
+            else LockSupport.parkNanos(POLL.toNanos());
+            var changes = reading(http.route("GET /topics/{topic}/changes", topic), "records").with("cursor", cursor).send();
+            var added = changes.get("records").list(Message::of);
+            cursor = changes.number("cursor");
+            isWhole = changes.flag("isWhole");
+            if (isWhole) all.clear();
+            all.addAll(added);
+            // The condition may compare with a variable that another thread has set since.
+            var testsAll = isWhole || added.isEmpty();
+            if (testsAll) selected.clear();
+            (testsAll ? all : added).stream().filter(where).forEach(selected::add);
         }
+        if (selected.size() >= count) return List.copyOf(selected);
+        throw new OdradekException("the condition selects %d of the %d records of %s, and the wait needs %d"
+                .formatted(selected.size(), all.size(), topic, count));
     }
 
     /** Like {@link #waitForMessages(String, int)}, but its format or schema decodes each {@code key} and {@code value}. */
@@ -361,7 +385,11 @@ public final class Broker implements AutoCloseable {
     }
 
     private Json read(String topic, String format, Integer count) {
-        return waiting(http.route("GET /topics/{topic}/messages", topic).with("format", format).with("count", count));
+        return waiting(reading(http.route("GET /topics/{topic}/messages", topic), format).with("count", count));
+    }
+
+    private Http.Call reading(Http.Call call, String format) {
+        return call.with("format", format).with("latest", readsLatest ? true : null);
     }
 
     private Json waiting(Http.Call call) {
