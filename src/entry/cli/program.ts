@@ -20,7 +20,6 @@ export function createProgram(
   const program = yargs(prepareWords(args)).scriptName(NAME).usage('$0 <command>').command(startCommand)
   addTools?.(program, args)
   program
-    .completion('completion', 'print a script that makes bash or zsh complete commands and options')
     .alias('help', 'h')
     .version(buildVersion())
     .strict()

@@ -3,6 +3,7 @@ import { aclsCommand } from './acls.ts'
 import { chaosCommand } from './chaos.ts'
 import { clusterCommand } from './cluster.ts'
 import type { Command } from './common/command.ts'
+import { completionCommand } from './completion.ts'
 import { composeCommand } from './compose/command.ts'
 import { configsCommand } from './configs.ts'
 import { consoleCommand } from './console.ts'
@@ -61,6 +62,7 @@ export const toolCommands = (words: readonly string[]): Command[] => [
   doctorCommand,
   scrubCommand,
   healthcheckCommand,
+  completionCommand,
   imageConfigCommand,
 ]
 

@@ -1,5 +1,6 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { ExpectedError } from '../../../protocol/expected-error.ts'
 import type { Timer } from '../../base/time.ts'
 import { type Client, type Connection, check } from './client.ts'
 import { ClientError } from './client-error.ts'
@@ -40,6 +41,8 @@ export class GroupConsumer {
   #generationId = -1
   #heartbeat: Timer | undefined
   #mustRejoin = false
+  /** The number of partitions that this member's topics had when it assigned them as the group's leader. */
+  #assignedCount: number | undefined
 
   constructor(client: Client, groupId: string, topics: string[]) {
     this.#client = client
@@ -116,11 +119,13 @@ export class GroupConsumer {
     this.#memberId = joined.memberId
     this.#generationId = joined.generationId
     const isLeader = joined.leader === joined.memberId && !joined.skipAssignment
+    const partitions = isLeader ? await this.#partitions(null) : undefined
+    this.#assignedCount = partitions && this.#countOf(partitions)
     const synced = await coordinator.send(API_KEY.SYNC_GROUP, {
       ...this.#identity(),
       protocolType: PROTOCOL_TYPE,
       protocolName: joined.protocolName,
-      assignments: isLeader ? assignRanges(joined.members, await this.#partitions()) : [],
+      assignments: partitions ? assignRanges(joined.members, partitions) : [],
     })
     return this.#needsRejoin(synced.errorCode) ? undefined : synced.assignment
   }
@@ -157,6 +162,7 @@ export class GroupConsumer {
           const { errorCode } = await coordinator.send(API_KEY.HEARTBEAT, this.#identity())
           if (this.#needsRejoin(errorCode)) this.#mustRejoin = true
         })
+        void this.#lookForNewPartitions()
       } catch {
         // The heartbeat failed, so rejoin: `join` either finds the new coordinator or reports why it cannot.
         this.#mustRejoin = true
@@ -180,8 +186,23 @@ export class GroupConsumer {
     return { groupId: this.#groupId, generationId: this.#generationId, memberId: this.#memberId }
   }
 
-  async #partitions(): Promise<Map<string, number[]>> {
-    const topics = await this.#client.topics(null)
+  /** In a classic group only the leader starts a rebalance for them. No heartbeat waits for this, and a failure passes. */
+  async #lookForNewPartitions(): Promise<void> {
+    if (this.#assignedCount === undefined) return
+    try {
+      if (this.#countOf(await this.#partitions(this.#topics)) > (this.#assignedCount ?? Infinity))
+        this.#mustRejoin = true
+    } catch (error) {
+      if (!(error instanceof ExpectedError)) throw error
+    }
+  }
+
+  #countOf(partitions: ReadonlyMap<string, readonly number[]>): number {
+    return this.#topics.reduce((sum, topic) => sum + (partitions.get(topic)?.length ?? 0), 0)
+  }
+
+  async #partitions(names: readonly string[] | null): Promise<Map<string, number[]>> {
+    const topics = await this.#client.topics(names)
     return new Map(
       topics.map(({ name, partitions }) => [
         name,

@@ -7,7 +7,7 @@ import { type FetchedPartition, fetchPartitions } from './fetch.ts'
 import { LeaderWatch } from './leader-watch.ts'
 import { type IsolationLevel, OFFSET_OF, offsetsAt } from './offsets.ts'
 import { isPassing, isPassingForTopic, Retries } from './retry.ts'
-import { leaderOf, partitionKey, partitionText, positionText } from './topic-partitions.ts'
+import { leaderOf, NO_LEADER, partitionKey, partitionText, positionText } from './topic-partitions.ts'
 
 const LIMITS = { maxWaitMs: 500, maxBytes: 32 * 1024 * 1024, partitionMaxBytes: 1024 * 1024 }
 const BEYOND_THE_END =
@@ -60,11 +60,13 @@ interface ReaderOptions {
  * Reading ends with an error once it has failed for the client's time limit.
  */
 export class TopicReader {
-  readonly positions: readonly Position[]
+  positions: readonly Position[]
   readonly #client: Client
   readonly #options: ReaderOptions
   readonly #retries: Retries
   readonly #watch: LeaderWatch
+  /** The partition counts of the topics that `followNewPartitions` follows. */
+  readonly #counts = new Map<string, number>()
   /** The partitions that the last `read` could not fetch. */
   #failures = new Map<Position, Error>()
 
@@ -108,6 +110,29 @@ export class TopicReader {
     const fetched = await Promise.all(byLeader.map((led) => this.#fetch(led).catch((error) => this.#fail(led, error))))
     if (![...failed.keys()].some((position) => this.#failures.has(position))) this.#retries.progressed()
     return fetched.flat()
+  }
+
+  /** Yields the records up to the `end` of each partition, and advances the positions. */
+  async *toEnd(): AsyncGenerator<Omit<Fetched, 'next'>, void, void> {
+    while (!this.isAtEnd)
+      for (const { position, records, next } of await this.read(true)) {
+        yield {
+          position,
+          records: next <= position.end ? records : records.filter(({ offset }) => offset < position.end),
+        }
+        position.offset = Math.min(next, position.end)
+      }
+  }
+
+  /** Also reads, from their beginning, the partitions that these topics have got since the reader was created. */
+  followNewPartitions(topics: readonly string[]): void {
+    for (const topic of topics) {
+      const { leaders } = this.#watch
+      let partition = this.#counts.get(topic) ?? this.positions.filter((one) => one.topic === topic).length
+      for (; leaders.leaderIdOf({ topic, partition }) !== undefined; partition++)
+        this.positions = [...this.positions, { topic, partition, leaderId: NO_LEADER, offset: 0, end: 0 }]
+      this.#counts.set(topic, partition)
+    }
   }
 
   #fail(positions: readonly Position[], error: Error): Fetched[] {

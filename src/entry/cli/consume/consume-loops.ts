@@ -28,16 +28,18 @@ interface Membership {
   readonly isStartNamed: boolean
 }
 
-export async function consume(
-  client: Client,
-  range: Range,
-  printer: Printer,
-  { topics, partition }: { topics: readonly string[]; partition: number | undefined },
-): Promise<void> {
-  const names = topics.map((topic) => (partition === undefined ? topic : `${topic}:${partition}`))
+/** Returns texts such as `orders` and `orders:0,2`. */
+export const namesOf = (topics: readonly string[], partition: number | undefined): string[] =>
+  topics.map((topic) => (partition === undefined ? topic : `${topic}:${partition}`))
+
+export async function consume(client: Client, range: Range, printer: Printer, names: readonly string[]): Promise<void> {
   const partitions = await retrying(client, () => namedPartitions(client, names))
+  const whole = printer.stopsAtEnd ? [] : names.filter((name) => !name.includes(':'))
   const reader = new TopicReader(client, await startPositions(client, partitions, range), readerOptions(range))
-  while (!printer.isDone(reader)) await printer.print(reader)
+  while (!printer.isDone(reader)) {
+    await printer.print(reader)
+    reader.followNewPartitions(whole)
+  }
   printer.summarize()
 }
 
@@ -51,7 +53,7 @@ export async function consumeInGroup(
   const { topics, group, commits } = options
   const lookUp = () => retrying(client, () => namedPartitions(client, topics))
   // A missing topic is reported before the group is joined.
-  await lookUp()
+  const atStart = new Set((await lookUp()).map(partitionKey))
   const { type } = await retrying(client, async () => describeGroup(await client.coordinator(group), group))
   if (type === 'share') return consumeInShareGroup(client, range, printer, options)
   const member = new GroupConsumer(client, group, [...new Set(topics)])
@@ -71,6 +73,7 @@ export async function consumeInGroup(
         process.stderr.write(`${startIgnored(client, group, continued.topic)}\n`)
       }
       await commit(keepPositions(positions, committed))
+      beginNewPartitions(committed, atStart)
       positions = await startPositions(client, partitions, range, committed)
       const reader = new TopicReader(client, positions, readerOptions(range))
       while (!member.mustRejoin && stop.signal === undefined) {
@@ -86,6 +89,11 @@ export async function consumeInGroup(
     printer.summarize()
     stop.resend()
   }
+}
+
+/** A partition that is new has only records that were written while this command ran. */
+function beginNewPartitions(committed: Map<string, number | undefined>, known: ReadonlySet<string>): void {
+  for (const [key, offset] of committed) if (!known.has(key)) committed.set(key, offset ?? 0)
 }
 
 /**
@@ -128,7 +136,7 @@ async function consumeInShareGroup(client: Client, range: Range, printer: Printe
   }
 }
 
-const readerOptions = ({ isolationLevel }: Range) => ({
+export const readerOptions = ({ isolationLevel }: Range) => ({
   isolationLevel,
   onNote: (text: string) => void process.stderr.write(`${text}\n`),
 })

@@ -29,6 +29,10 @@ export class Printer {
     this.#left = options.maxMessages
   }
 
+  get stopsAtEnd(): boolean {
+    return this.#options.exit
+  }
+
   /** Number of records that may still be printed. */
   get left(): number {
     return isOutputClosed() ? 0 : this.#left

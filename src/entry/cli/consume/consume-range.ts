@@ -1,5 +1,6 @@
 import { ErrorCode, errorName } from '../../../../protocol/errors.ts'
 import type { Client } from '../../../tools/client/client.ts'
+import { startsOfLast } from '../../../tools/client/last-records.ts'
 import { currentLeaders } from '../../../tools/client/leader-watch.ts'
 import { ISOLATION, type IsolationLevel, OFFSET_OF, offsetsAt } from '../../../tools/client/offsets.ts'
 import { isPassingForTopic, retrying } from '../../../tools/client/retry.ts'
@@ -17,7 +18,7 @@ import { parseTime } from '../common/times.ts'
 type Start =
   | { readonly kind: 'beginning' | 'end' }
   | { readonly kind: 'offset'; readonly offset: number }
-  /** Reading begins `count` offsets before the end of the partition. */
+  /** Reading begins `count` records before the end of the partition. */
   | { readonly kind: 'last'; readonly count: number }
   | { readonly kind: 'time'; readonly timestamp: number }
 
@@ -56,7 +57,7 @@ function startOf({ offset, fromBeginning, timestamp, exit }: RangeArguments): St
 
 /**
  * Parses the value of --offset. As in kcat, the value may be `beginning`, `end`, an offset, `-N` for the last N
- * offsets, or `s@` followed by a time. As in Redpanda's tool rpk, the value may also be `@` followed by a time.
+ * records, or `s@` followed by a time. As in Redpanda's tool rpk, the value may also be `@` followed by a time.
  */
 function parseOffset(text: string): Start {
   if (/^(?:beginning|earliest|start)$/.test(text)) return { kind: 'beginning' }
@@ -71,7 +72,7 @@ function parseOffset(text: string): Start {
  * Returns the offsets at which reading starts and stops in each partition. `committed` holds a group's committed
  * offsets, keyed by `partitionKey`. If a partition has a committed offset, that offset is used instead of `start`.
  */
-export function startPositions(
+export async function startPositions(
   client: Client,
   partitions: readonly TopicPartition[],
   range: Range,
@@ -82,7 +83,14 @@ export function startPositions(
     const led = partitions.map((one) => ({ ...one, leaderId: leaders.leaderIdOf(one) ?? NO_LEADER }))
     return positionsAtLeaders(client, led, range, committed)
   }
-  return retrying(client, lookUp, { passes: isPassingForTopic })
+  const positions = await retrying(client, lookUp, { passes: isPassingForTopic })
+  if (range.start.kind === 'last') {
+    const open = positions.filter((one) => committed.get(partitionKey(one)) === undefined)
+    const logs = open.map((one) => ({ ...one, end: one.offset }))
+    const starts = await startsOfLast(client, logs, range.start.count, range.isolationLevel)
+    for (const [at, one] of open.entries()) one.offset = starts[at]!
+  }
+  return positions
 }
 
 async function positionsAtLeaders(
@@ -90,7 +98,7 @@ async function positionsAtLeaders(
   partitions: readonly LedPartition[],
   { start, untilMs, isolationLevel }: Range,
   committed: ReadonlyMap<string, number | undefined>,
-): Promise<Position[]> {
+): Promise<(Position & { readonly first: number })[]> {
   const firsts = await offsetsAt(client, partitions, OFFSET_OF.EARLIEST)
   const ends = await offsetsAt(client, partitions, OFFSET_OF.LATEST, isolationLevel)
   const untils = untilMs === undefined ? undefined : await offsetsAt(client, partitions, untilMs, isolationLevel)
@@ -101,7 +109,7 @@ async function positionsAtLeaders(
     const atTime = times?.get(key)?.offset ?? -1
     const wanted = committed.get(key) ?? startOffset(start, { first, end, atTime: atTime < 0 ? end : atTime })
     const until = untils?.get(key)?.offset ?? -1
-    const position = { ...one, offset: Math.min(Math.max(wanted, first), end), end: until < 0 ? end : until }
+    const position = { ...one, first, offset: Math.min(Math.max(wanted, first), end), end: until < 0 ? end : until }
     return { position, wanted, end }
   })
   if (start.kind === 'offset' && positions.length > 0 && positions.every(({ wanted, end }) => wanted > end)) {
@@ -117,11 +125,10 @@ function startOffset(start: Start, { first, end, atTime }: { first: number; end:
     case 'beginning':
       return first
     case 'end':
+    case 'last':
       return end
     case 'offset':
       return start.offset
-    case 'last':
-      return end - start.count
     case 'time':
       return atTime
   }

@@ -8,7 +8,8 @@ import { withClient } from '../common/with-client.ts'
 import { formatsOption, statedFormatsOf } from '../formats-option.ts'
 import { registryClient, registryOptions } from '../registry-options.ts'
 import { RecordDecoder } from './consume-decode.ts'
-import { consume, consumeInGroup } from './consume-loops.ts'
+import { consumeLatest } from './consume-latest.ts'
+import { consume, consumeInGroup, namesOf } from './consume-loops.ts'
 import { FORMAT_TOKENS, recordFormat } from './consume-output.ts'
 import { Printer } from './consume-printer.ts'
 import { rangeOf } from './consume-range.ts'
@@ -71,6 +72,11 @@ const consumeOptions = (yargs: Argv) =>
       default: false,
       describe: 'stop at the end of the topic; without --offset or --timestamp, start at its beginning',
     })
+    .option('latest', {
+      type: 'boolean',
+      default: false,
+      describe: 'read to the end, and print what compaction would leave: the newest committed record of each key',
+    })
     .option('key-separator', {
       alias: 'K',
       type: 'string',
@@ -105,11 +111,19 @@ const consumeOptions = (yargs: Argv) =>
 export const consumeCommand = command('consume [topics..]', 'print records, one per line', consumeOptions, printRecords)
 
 async function printRecords(args: ConsumeArguments): Promise<void> {
-  const options = { ...args, exit: args.exit || args.until !== undefined }
+  const options = {
+    ...args,
+    exit: args.exit || args.latest || args.until !== undefined,
+    readCommitted: args.readCommitted || args.latest,
+  }
   const range = rangeOf(options)
   const { topics, partition, group } = options
   if (group !== undefined && (partition !== undefined || topics.some((topic) => topic.includes(':'))))
     throw new CommandError('--group cannot be combined with partitions, which the group assigns: name only topics.')
+  if (group !== undefined && options.latest)
+    throw new CommandError(
+      '--latest cannot be combined with --group, since it needs all records of a key: leave out one of them.',
+    )
   const decodes = options.decode || options.timesAsText || (options.schemaRegistry ?? options.formats) !== undefined
   const decoder = decodes
     ? new RecordDecoder(new Serdes(await statedFormatsOf(options), registryClient(options), options), options)
@@ -124,7 +138,7 @@ async function printRecords(args: ConsumeArguments): Promise<void> {
   })
   await withClient(options.bootstrapServer, (client) =>
     group === undefined
-      ? consume(client, range, printer, { topics, partition })
+      ? (options.latest ? consumeLatest : consume)(client, range, printer, namesOf(topics, partition))
       : consumeInGroup(client, range, printer, { topics, group, commits: true, isStartNamed: isStartNamed(options) }),
   )
   decoder?.finish()

@@ -44,5 +44,5 @@ Operate a cluster:
   odradek dump-log      print or verify the files of logs
 
 "odradek COMMAND --help" has the options of a command, and --version the build.
-"odradek completion" prints the completion for bash and zsh.
+"odradek completion" prints the completion for bash, zsh and fish.
 Apache Kafka's tools are commands too: kafka-topics, kafka-configs and others.`

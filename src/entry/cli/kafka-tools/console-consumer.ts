@@ -4,7 +4,7 @@ import { ISOLATION } from '../../../tools/client/offsets.ts'
 import { retrying } from '../../../tools/client/retry.ts'
 import { CommandError } from '../common/command-error.ts'
 import { stopSignal } from '../common/stop-signal.ts'
-import { consume, consumeInGroup } from '../consume/consume-loops.ts'
+import { consume, consumeInGroup, namesOf } from '../consume/consume-loops.ts'
 import { Printer } from '../consume/consume-printer.ts'
 import type { Range } from '../consume/consume-range.ts'
 import { type CommandLine, UsageError } from './command-line.ts'
@@ -149,7 +149,7 @@ async function read(client: Client, line: CommandLine, { properties, group, rang
   const stop = stopSignal()
   try {
     const signal = stop.received.then(() => printer.summarize())
-    await Promise.race([consume(client, range, printer, { topics, partition: line.integer('partition') }), signal])
+    await Promise.race([consume(client, range, printer, namesOf(topics, line.integer('partition'))), signal])
   } finally {
     stop.resend()
   }

@@ -2,8 +2,8 @@ import { CommandError } from '../common/command-error.ts'
 
 const LF = 0x0a
 const CR = 0x0d
-/** The longest input line allowed. It equals the default of socket.request.max.bytes, which limits a whole request. */
-const MAX_LINE_BYTES = 100 * 1024 * 1024
+/** The longest line or file allowed. It equals the default of socket.request.max.bytes, which limits a whole request. */
+export const MAX_RECORD_BYTES: number = 100 * 1024 * 1024
 /**
  * How much input is examined to detect the line ending. If these bytes contain a CR but no LF, the line ending is CR.
  */
@@ -34,7 +34,7 @@ export async function* linesOf(stream: Chunks): AsyncGenerator<Buffer[], void, v
     held.push(chunk)
     heldBytes += chunk.length
     if (chunk.includes(lineEnd ?? LF) || (lineEnd === undefined && heldBytes > FIRST_LINE_BYTES)) yield take()
-    if (heldBytes > MAX_LINE_BYTES) throw unreadable('a line is longer than 100 MiB, which no broker accepts')
+    if (heldBytes > MAX_RECORD_BYTES) throw unreadable('a line is longer than 100 MiB, which no broker accepts')
   }
   const lines = take()
   yield heldBytes > 0 ? [...lines, ...held] : lines

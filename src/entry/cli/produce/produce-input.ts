@@ -37,6 +37,7 @@ const EMPTY = Buffer.alloc(0)
 const TAB = 0x09
 const CR = 0x0d
 const SPACE = 0x20
+const SAMPLED_LINES = 10
 
 export interface TextOptions {
   readonly keySeparator?: string | undefined
@@ -64,6 +65,7 @@ export class TextLines implements LineParser {
   #lastRecord = 0
   #withoutKey = 0
   #firstHasCarriageReturn = false
+  #isBinary = false
 
   constructor(options: TextOptions) {
     const { keySeparator, key } = options
@@ -74,6 +76,10 @@ export class TextLines implements LineParser {
 
   parse(line: Buffer): readonly PlacedRecord[] {
     if (++this.#lineNumber === 1) this.#lookAtFirst(line)
+    if (this.#lineNumber <= SAMPLED_LINES && !this.#isBinary && line.includes(0)) {
+      this.#isBinary = true
+      warn('the input has binary data, and is split at each line end; to write a file as one record, give --file.')
+    }
     if (this.#options.skipsBlankLines && line.every((byte) => byte === SPACE || byte === TAB)) {
       this.#lastRecord = this.#lineNumber
       return []
@@ -97,7 +103,7 @@ export class TextLines implements LineParser {
     this.#firstHasCarriageReturn = line.includes(CR)
     if (/^\s*[{[]\s*$/.test(line.toString('latin1', 0, 100)))
       warn(
-        'the input begins like indented JSON, and each line becomes a record; for one record, pipe it through jq -c.',
+        'the input begins like indented JSON, and each line becomes a record; for one record, pipe it through jq -c, or give --file.',
       )
   }
 

@@ -15,6 +15,7 @@ import { formatsOption, statedFormatsOf } from '../formats-option.ts'
 import { registryOptions } from '../registry-options.ts'
 import { linesOf } from './lines.ts'
 import { RecordEncoder } from './produce-encode.ts'
+import { recordsOfFiles } from './produce-files.ts'
 import { JsonLines, type LineParser, TextLines, withPauses } from './produce-input.ts'
 
 /**
@@ -50,6 +51,12 @@ const produceOptions = (yargs: Argv) =>
       type: 'boolean',
       default: false,
       describe: 'read records as consume --json prints them',
+    })
+    .option('file', {
+      type: 'string',
+      array: true,
+      requiresArg: true,
+      describe: 'write each of these files as one record, in place of the lines of standard input',
     })
     .option('repartition', {
       type: 'boolean',
@@ -133,6 +140,10 @@ async function produceLines(options: ProduceArguments): Promise<void> {
   }
   const [one, other] = Object.entries(ofKeys).flatMap(([name, isGiven]) => (isGiven ? name : []))
   if (other !== undefined) throw new CommandError(`--${one} cannot be combined with --${other}: leave out one of them.`)
+  if (options.file !== undefined && (options.json || ofKeys['key-separator']))
+    throw new CommandError(
+      `--file makes a whole file one value, so it cannot be combined with --${one}: leave out one of them.`,
+    )
   if (options.json && options.tombstones)
     throw new CommandError('--tombstones is for lines; with --json, write "value":null.')
   const encoder = new RecordEncoder(await statedFormatsOf(options), options)
@@ -145,18 +156,23 @@ async function produceLines(options: ProduceArguments): Promise<void> {
         hasTombstones: options.tombstones,
         skipsBlankLines: !(options.tombstones && options.key !== undefined) && (await encoder.refusesEmptyValue(topic)),
       })
+  const files = options.file && (await recordsOfFiles(options.file, options))
   await withClient(options.bootstrapServer, async (client) => {
     await encoder.warnOfSubject(topic, options.bootstrapServer.servers)
-    await produce(client, parser, encoder, options)
+    await produce(client, files ?? recordsOfLines(parser), encoder, options)
   })
 }
 
-async function produce(
-  client: Client,
-  parser: LineParser,
-  encoder: RecordEncoder,
-  options: ProduceArguments,
-): Promise<void> {
+/** Yields records, and undefined after a pause, at which the records that are held are sent. */
+type Input = AsyncIterable<readonly PlacedRecord[] | undefined>
+
+async function* recordsOfLines(parser: LineParser): Input {
+  for await (const lines of withPauses(linesOf(process.stdin), process.stdin.isTTY ? 0 : LINGER_MS))
+    yield lines?.flatMap((line) => parser.parse(line))
+  yield parser.finish()
+}
+
+async function produce(client: Client, input: Input, encoder: RecordEncoder, options: ProduceArguments): Promise<void> {
   const producer = new RecordProducer(client, {
     acks: ACKS_BY_NAME[options.acks],
     codec: CODECS[options.codec],
@@ -167,11 +183,10 @@ async function produce(
   const add = await recordRouter(producer, encoder, options)
   const maxHeldBytes = options.json || encoder.encodes(targetOf(options).topic!) ? HELD_JSON_BYTES : HELD_TEXT_BYTES
   try {
-    for await (const lines of withPauses(linesOf(process.stdin), process.stdin.isTTY ? 0 : LINGER_MS)) {
-      await add((lines ?? []).flatMap((line) => parser.parse(line)))
-      if (lines === undefined || producer.heldBytes >= maxHeldBytes) await producer.flush()
+    for await (const records of input) {
+      await add(records ?? [])
+      if (records === undefined || producer.heldBytes >= maxHeldBytes) await producer.flush()
     }
-    await add(parser.finish())
     await producer.finish()
   } catch (error) {
     // Close standard input, since a pending read would keep the process alive.

@@ -1,0 +1,33 @@
+import { access, constants, readFile, stat } from 'node:fs/promises'
+import type { PlacedRecord } from '../../../tools/records/record-file.ts'
+import { CommandError } from '../common/command-error.ts'
+import { MAX_RECORD_BYTES } from './lines.ts'
+
+const refusal = (path: string) => (cause: NodeJS.ErrnoException) => {
+  const problem = cause.code === 'ENOENT' ? 'there is no such file' : cause.message
+  return Promise.reject(new CommandError(`--file ${path}: ${problem}.`, { cause }))
+}
+
+async function checkFile(path: string): Promise<void> {
+  const stats = await stat(path)
+  if (stats.isDirectory()) throw new Error('it is a directory; name the files in it')
+  if (stats.size > MAX_RECORD_BYTES) throw new Error('it is larger than 100 MiB, which no broker accepts')
+  await access(path, constants.R_OK)
+}
+
+/** Checks all files before the first is written, and then reads one at a time. */
+export async function recordsOfFiles(
+  paths: readonly string[],
+  options: { readonly key: string | undefined; readonly tombstones: boolean },
+): Promise<AsyncIterable<PlacedRecord[]>> {
+  for (const path of paths) await checkFile(path).catch(refusal(path))
+  const key = options.key === undefined ? null : Buffer.from(options.key)
+  async function* records() {
+    for (const place of paths) {
+      const bytes = await readFile(place).catch(refusal(place))
+      const value = bytes.length === 0 && options.tombstones ? null : bytes
+      yield [{ topic: undefined, partition: undefined, timestamp: undefined, key, value, headers: [], place }]
+    }
+  }
+  return records()
+}

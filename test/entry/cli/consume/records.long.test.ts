@@ -1,0 +1,76 @@
+import t from 'tap'
+import { Program } from '../../../node/broker-process.ts'
+import { start } from '../../../tools/controls/setup.ts'
+import { until } from '../../../until.ts'
+import { runCommand } from '../command.ts'
+
+t.test('consume counts and folds records, not offsets', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 1, stock: { config: { 'cleanup.policy': 'compact' } }, notes: 1 })
+  const run = (...args: string[]) => runCommand(['consume', ...args, '-f', '%s', '-b', broker.bootstrapServers])
+  const printed = async (...args: string[]) => (await run(...args)).stdout
+
+  t.test('a negative offset gives the last records past markers and aborted transactions', async (t) => {
+    const producer = kafka.producer({ transactionalId: 'shop' })
+    await producer.connect()
+    for (const value of 'abcdefXYZ') {
+      const transaction = await producer.transaction()
+      await transaction.send({ topic: 'orders', messages: [{ key: 'k', value }] })
+      await (value < 'a' ? transaction.abort() : transaction.commit())
+    }
+    await producer.disconnect()
+    await broker.messages('orders')
+    for (const [offset, all, committed] of [
+      ['-5', 'efXYZ', 'bcdef'],
+      ['-1', 'Z', 'f'],
+      ['-0', '', ''],
+      ['-10', 'abcdefXYZ', 'abcdef'],
+    ] as const) {
+      t.equal(await printed('orders', '-e', `--offset=${offset}`), all)
+      t.equal(await printed('orders', '-e', `--offset=${offset}`, '--read-committed'), committed)
+    }
+    t.equal(await printed('orders', '--latest'), 'f')
+  })
+
+  t.test('a negative offset gives the last records past the gaps of compaction', async (t) => {
+    const updates = Array.from({ length: 100 }, () => ({ key: 'd', value: 'd' }))
+    await broker.produce('stock', [...[...'abc'].map((key) => ({ key, value: key })), ...updates])
+    await broker.clock.advance('8d')
+    t.equal(await printed('stock', '-e', '--offset=-3'), 'bcd')
+  })
+
+  t.test('--latest says what it has left out, stops at a count or a time, and takes no group', async (t) => {
+    const at = (key: string | null, value: string | null, timestamp: number) => ({ key, value, timestamp })
+    await broker.produce('notes', [
+      at('a', '1', 1),
+      at('b', '2', 2),
+      at(null, '3', 3),
+      at('a', '4', 4),
+      at('c', '5', 5),
+      at('b', null, 6),
+    ])
+    t.match(await run('notes', '--latest'), { code: 0, stdout: /^45$/, stderr: /left out 1 record without a key/ })
+    t.equal(await printed('notes', '--latest', '-n', '1'), '4')
+    t.equal(await printed('notes', '--latest', '--until', '1970-01-01T00:00:00.005'), '24')
+    t.match(await run('notes', '--latest', '-G', 'g'), { code: 1, stderr: /--latest cannot be combined with --group/ })
+  })
+})
+
+t.test('consume reads a partition that is added, from its beginning, unless it names its partitions', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 1 })
+  const consumers = [['orders'], ['orders', '--group', 'billing'], ['orders:0']].map(
+    (args) => new Program({ args: ['consume', ...args, '-b', broker.bootstrapServers] }),
+  )
+  t.teardown(() => Promise.all(consumers.map(({ child, exited }) => child.kill() && exited)))
+  await until(async () => {
+    await broker.produce('orders', ['old'])
+    return consumers.every(({ stdout }) => stdout.includes('old'))
+  })
+  const admin = kafka.admin()
+  await admin.createPartitions({ topicPartitions: [{ topic: 'orders', count: 2 }] }).finally(() => admin.disconnect())
+  await broker.produce('orders', [{ value: 'new', partition: 1 }])
+  await until(() => consumers.slice(0, 2).every(({ stdout }) => stdout.includes('new')))
+  t.same(
+    consumers.map(({ stdout }) => stdout.match(/new/g)),
+    [['new'], ['new'], null],
+  )
+})
