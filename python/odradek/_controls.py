@@ -206,7 +206,7 @@ class Controls:
 
         With `latest`, only the newest record of each key in each partition is returned, without deleted keys.
         """
-        return _messages_of(self._read(topic, "messages", decode, latest), decode)
+        return _messages_of(self._http.get("topics", topic, "messages", **_reading(decode, latest)), decode)
 
     @overload
     def wait_for_messages(
@@ -244,8 +244,9 @@ class Controls:
         warn_on_event_loop("wait_for_messages")
         remaining = DEFAULT_TIMEOUT if timeout is None else timeout
         deadline = monotonic() + remaining
+        reading = _reading(decode, latest)
         # If too few records come, the broker can say why.
-        first = self._read(topic, "messages", decode, latest, count=count, timeout_ms=_ms(timeout))
+        first = self._http.get("topics", topic, "messages", count=count, timeout_ms=_ms(timeout), **reading)
         messages = _messages_of(first, decode)
         if where is None:
             return messages
@@ -259,7 +260,7 @@ class Controls:
                 sleep(POLL_SECONDS)
                 remaining -= POLL_SECONDS
             # Only a whole read has the order of `messages`, and lacks what has been removed or replaced.
-            changes = self._read(topic, "changes", decode, latest, cursor=None if must_end else cursor)
+            changes = self._http.get("topics", topic, "changes", cursor=None if must_end else cursor, **reading)
             added, cursor, is_whole = _messages_of(changes["records"], decode), changes["cursor"], changes["is_whole"]
             messages = added if is_whole else messages + added
             # `where` may compare with a variable that another thread has set since.
@@ -399,9 +400,9 @@ class Controls:
         """Replaces all topics and groups with the contents of a snapshot."""
         self._http.post("snapshots", name, "restore")
 
-    def _read(self, topic: str, route: str, decode: bool, latest: bool, **fields: object) -> Any:
-        form = "parts" if decode else "records"
-        return self._http.get("topics", topic, route, format=form, latest="true" if latest else None, **fields)
+
+def _reading(decode: bool, latest: bool) -> Fields:
+    return {"format": "parts" if decode else "records", "latest": "true" if latest else None}
 
 
 def _messages_of(records: list[Fields], decode: bool) -> list[Message]:

@@ -32,12 +32,12 @@ async function converted({ convert }: RemoteTopic, records: unknown): Promise<St
   return convert?.(found) ?? found
 }
 
-const read = (of: RemoteTopic, route: 'messages' | 'changes', fields: object): Promise<unknown> =>
-  callRoute(of.address, `GET /topics/{topic}/${route}`, [of.topic, { ...fields, format: of.format }])
+const read = (of: RemoteTopic, route: string, fields: object): Promise<unknown> =>
+  callRoute(of.address, route, [of.topic, { ...fields, format: of.format }])
 
 export async function messages(of: RemoteTopic, options: ReadOptions): Promise<StoredMessage[]> {
   const latest = wantsLatest(options, of.convert ? [] : ['decode']) || undefined
-  return converted(of, await read(of, 'messages', { latest }))
+  return converted(of, await read(of, 'GET /topics/{topic}/messages', { latest }))
 }
 
 export async function waitForMessages(
@@ -49,7 +49,7 @@ export async function waitForMessages(
   const { timeoutMs, latest } = options
   const untilMs = systemClock.monotonicMs() + (timeoutMs ?? DEFAULT_TIMEOUT_MS)
   // If too few records come, the broker can say why.
-  let all = await converted(of, await read(of, 'messages', { count, timeoutMs, latest }))
+  let all = await converted(of, await read(of, 'GET /topics/{topic}/messages', { count, timeoutMs, latest }))
   if (typeof goal !== 'function') return all
   const matching = (some: StoredMessage[]) => some.filter((message) => passes(goal, message))
   let [found, cursor, isWhole] = [matching(all), undefined as number | undefined, true]
@@ -59,7 +59,7 @@ export async function waitForMessages(
     // Only a whole read has the order of `messages`, and lacks what has been removed or replaced.
     if (mustEnd) cursor = undefined
     else await pause(systemTimers, POLL_MS)
-    const changes = (await read(of, 'changes', { cursor, latest })) as Changes
+    const changes = (await read(of, 'GET /topics/{topic}/changes', { cursor, latest })) as Changes
     const added = await converted(of, changes.records)
     ;({ cursor, isWhole } = changes)
     all = isWhole ? added : all.concat(added)
