@@ -2,6 +2,7 @@ import { LONG_MAX } from '../base/config.ts'
 import type { Clock } from '../base/time.ts'
 import { WindowedRate } from '../base/windowed-rate.ts'
 import type { ReplicaConfig } from './config.ts'
+import { hasCommitted } from './isr/isr.ts'
 import type { Partition } from './partition.ts'
 
 /**
@@ -89,10 +90,13 @@ export class LeaderQuota extends ReplicationQuota {
 
   /**
    * Returns whether a follower is throttled. An ISR member is never throttled, since throttling would make it drop out
-   * of the ISR.
+   * of the ISR. Nor is a follower that has all committed records: Apache Kafka would have it in the ISR, whereas here it
+   * must first reach the log end.
    */
   throttles(partition: Partition, replicaId: number): boolean {
-    return this.isListed(partition) && !partition.isr.includes(replicaId) && this.isExceeded
+    if (!this.isListed(partition) || partition.isr.includes(replicaId) || !this.isExceeded) return false
+    const remote = partition.leaderState?.remote(replicaId)
+    return remote === undefined || !hasCommitted(remote, partition.highWatermark, partition.epochStartOffset)
   }
 }
 

@@ -49,3 +49,32 @@ t.test('only replicas listed in the throttled replicas config are throttled, and
   await all.run(ROUNDS_MS)
   t.equal(fetched(all), all.node(1).partition().log.sizeBytes, 'the throttle is removed')
 })
+
+/** Another topic uses up the leader's rate, and broker 2 returns to `t` after it has left the ISR. */
+async function returnsUnderThrottle(minIsr: number, missed: number): Promise<Cluster> {
+  const config = { 'leader.replication.throttled.replicas': '*', 'min.insync.replicas': String(minIsr) }
+  const c = await clusterWithTopic({
+    topic: { replicas: [1, 2], config },
+    config: { 'leader.replication.throttled.rate': 1000, 'replica.lag.time.max.ms': 2000 },
+  })
+  c.createTopic('busy', { replicas: [1, 3], config })
+  await c.settled(c.append(['committed']))
+  c.pause(2)
+  for (let i = 0; i < missed; i++) await c.settled(c.append([RECORD], { acks: 1 }))
+  for (let second = 0; second < 12; second++) {
+    if (second === 6) c.resume(2)
+    await c.settled(c.append([RECORD], { topic: 'busy' }))
+    await c.run(1000)
+  }
+  return c
+}
+
+t.test('a throttle does not keep a follower that has all committed records out of the ISR', async (t) => {
+  const c = await returnsUnderThrottle(2, 3)
+  t.same(c.registration().isr, [1, 2])
+  t.equal((await c.settled(c.append(['more']))).errorCode, 0)
+})
+
+t.test('it still holds back a follower that lacks committed records', async (t) => {
+  t.same((await returnsUnderThrottle(1, 3)).registration().isr, [1])
+})
