@@ -296,13 +296,9 @@ export class Node {
     await this.#controllerServer.open()
   }
 
-  /**
-   * A dynamic limit that keeps the voters apart could never be changed again. So while this node knows no leader, the
-   * limits of its configuration admit a connection too.
-   */
+  /** A dynamic limit that keeps the nodes apart could never be changed again, so it can only raise the configured one. */
   #limitControllerPorts(): void {
-    const hasLeader = (this.#quorum?.answeringLeaderId ?? -1) >= 0
-    this.#controllerServer?.reconfigure(this.#live.values, hasLeader ? undefined : this.#setup.config.values)
+    this.#controllerServer?.reconfigure(this.#live.values, this.#setup.config.values)
   }
 
   /**
@@ -368,7 +364,6 @@ export class Node {
     const { quorum, controller, broker, disks } = components
     this.#controllerDispatch = controller?.dispatch
     this.#live.onChange(() => this.#limitControllerPorts())
-    quorum.contact.onChange(() => this.#limitControllerPorts())
     this.#controllerServer?.serve()
     controller?.start()
     quorum.start()

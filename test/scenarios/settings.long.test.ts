@@ -131,16 +131,36 @@ const isServed = (c: ScenarioCluster, host: string, port: number): Promise<boole
   return c.outcome(answer.then(Boolean, () => false).finally(() => client.close()))
 }
 
-t.test("the controller's listener follows the dynamic limits of connections", async (t) => {
+t.test("the controller's listener admits what its file or the dynamic limits of connections allow", async (t) => {
   const [PER_IP, OVERRIDES] = ['max.connections.per.ip', 'max.connections.per.ip.overrides']
   const c = await scenario(t, { brokers: 1, topics: {}, config: { [PER_IP]: '0', [OVERRIDES]: 'client:9,old:9' } })
-  const served = async () => [await isServed(c, 'old', CONTROLLER_PORT), await isServed(c, 'new', CONTROLLER_PORT)]
-  t.same(await served(), [true, false])
+  const served = async (port = CONTROLLER_PORT) => {
+    const answers = []
+    for (const host of ['old', 'new', 'stranger']) answers.push(await isServed(c, host, port))
+    return answers
+  }
+  t.same(await served(), [true, false, false])
   await c.configure(BROKER, '', { [OVERRIDES]: 'client:9,new:9' })
-  t.same(await served(), [false, true])
+  t.same(await served(), [true, true, false])
+  t.same(await served(9092), [false, true, false], 'the listener for clients')
   await c.stop(1)
   await c.boot(1)
-  t.same(await served(), [false, true])
+  t.same(await served(), [true, true, false])
+})
+
+t.test('a node returns to its quorum although a dynamic limit admits only the clients', async (t) => {
+  const c = await scenario(t, { topics: {} })
+  await c.configure(BROKER, '', { 'max.connections.per.ip': '0', 'max.connections.per.ip.overrides': 'client:9' })
+  await c.metadataApplied()
+  for (const { id } of c.world.nodes) {
+    await c.stop(id)
+    c.node(id).boot()
+    await c.until(() => c.node(id).state === 'up', `node ${id} is back`)
+  }
+  t.same(
+    c.world.nodes.map(({ state }) => state),
+    ['up', 'up', 'up'],
+  )
 })
 
 t.test('voters that a dynamic limit keeps apart still elect a leader, so that it can be removed', async (t) => {
