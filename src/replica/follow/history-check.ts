@@ -9,6 +9,7 @@ import { digestOf, fingerprintOf } from '../../log/operations/scrub/digest.ts'
 import type { Partition } from '../partition.ts'
 import type { PartitionAnswer } from '../ports.ts'
 import type { PeerReader } from '../repair/peer-reader.ts'
+import { compareRemains } from './compacted-history.ts'
 import type { FetchState } from './fetch-state.ts'
 import { isDiverging } from './follower.ts'
 
@@ -21,14 +22,14 @@ const FINAL: ReadonlySet<number> = new Set([
   ErrorCode.TOPIC_AUTHORIZATION_FAILED,
 ])
 
-/** 'unknown' if compaction or damage is in the way, 'ended' if the peer's log ends earlier, and 'later' without an answer. */
-type Outcome = 'same' | 'other' | 'ended' | 'unknown' | 'later'
+/** 'unknown' if damage is in the way, 'ended' if the peer's log ends earlier, and 'later' without an answer. */
+type Outcome = 'same' | 'other' | 'ended' | 'compacted' | 'unknown' | 'later'
 
 const outcomeOf = (code: number | undefined) => (code !== undefined && FINAL.has(code) ? 'unknown' : 'later')
 
 /**
  * Returns where the leader's log parts from this one, if it does: the leader's answer if the epochs show it (KIP-595),
- * or else the offset of the first other batch.
+ * or else the offset of the first other batch. In a compacted log it may be an earlier offset.
  */
 export async function findOtherHistory(
   { partition, lastFetchedEpoch }: FetchState,
@@ -36,7 +37,7 @@ export async function findOtherHistory(
 ): Promise<PartitionAnswer | number | 'later' | undefined> {
   const { log, leader } = partition
   const compare = (brokerId: number, offset: number) => compareAt(partition, peers, brokerId, offset)
-  let high = log.logEndOffset - 1
+  const high = log.logEndOffset - 1
   let last = await compare(leader, high)
   if (last === 'other' || last === 'ended') {
     // The next fetch cannot be left to find this out: by then the leader may have grown in the reused epoch.
@@ -45,13 +46,26 @@ export async function findOtherHistory(
     else if (isDiverging(answer)) return answer
     else last = await compare(leader, high)
   }
-  if (last !== 'other') return last === 'later' ? last : undefined
+  const overlap = last === 'compacted' ? await compareRemains(partition, peers, leader, log.logEndOffset) : undefined
+  if (overlap === 'later' || last === 'later') return 'later'
+  if (last !== 'other' && overlap?.otherAt === undefined) return undefined
   // If a third replica agrees with this one, the leader is the odd one, which is for a round of the scrubber.
-  for (const id of peers.of(partition)) if (id !== leader && (await compare(id, high)) === 'same') return undefined
+  for (const id of peers.of(partition))
+    if (id !== leader && (await compare(id, overlap?.otherAt ?? high)) === 'same') return undefined
+  return overlap?.sameTo ?? findFirstOther(partition, peers, high)
+}
+
+async function findFirstOther(partition: Partition, peers: PeerReader, otherAt: number): Promise<number | 'later'> {
+  const { log, leader } = partition
+  let high = otherAt
   for (let low = log.localLogStartOffset; low < high; ) {
     const middle = Math.floor((low + high) / 2)
-    const outcome = await compare(leader, middle)
+    const outcome = await compareAt(partition, peers, leader, middle)
     if (outcome === 'later') return outcome
+    if (outcome === 'compacted') {
+      const below = await compareRemains(partition, peers, leader, high)
+      return typeof below === 'object' ? below.sameTo : (below ?? high)
+    }
     if (outcome === 'other') high = middle
     else low = middle + 1
   }
@@ -66,7 +80,8 @@ async function compareAt(partition: Partition, peers: PeerReader, brokerId: numb
     if (typeof theirs !== 'object') return outcomeOf(theirs)
     if (theirs.end <= offset) return 'ended'
     const own = await peers.ownReads.run(() => digestOf(log, range))
-    if (own.isCompacted || theirs.isCompacted || theirs.start >= theirs.end || own.start >= own.end) return 'unknown'
+    if (theirs.start >= theirs.end || own.start >= own.end) return 'unknown'
+    if (own.isCompacted || theirs.isCompacted) return 'compacted'
     if (own.sum === theirs.sum) return 'same'
     // Digests come from headers that may be damaged, so only verified batches decide.
     const copy = await peers.read(brokerId, partition, offset)

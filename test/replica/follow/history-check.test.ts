@@ -8,7 +8,7 @@ import { FetchState } from '../../../src/replica/follow/fetch-state.ts'
 import { findOtherHistory } from '../../../src/replica/follow/history-check.ts'
 import type { PeerReader } from '../../../src/replica/repair/peer-reader.ts'
 import { Cluster, ROUNDS_MS } from '../cluster.ts'
-import { replicasWith } from '../repair/replicas.ts'
+import { replicasOf, replicasWith } from '../repair/replicas.ts'
 import { batch, storedAt } from '../world.ts'
 
 type Topics = (typeof FetchRequest.Input)['topics']
@@ -131,4 +131,32 @@ t.test('a follower truncates nothing without a verified batch that differs', asy
   ]
   for (const [what, change, outcome] of cases)
     t.equal(await findOtherHistory(new FetchState(partition), { ...peers, ...change } as PeerReader), outcome, what)
+})
+
+t.test('compacted logs are compared by the batches that both still have', async (t) => {
+  /** Each word is a batch, and each letter an offset. Compaction has removed the records at the dots. */
+  const logOf = (text: string): BatchView[] => {
+    let end = 0
+    return text.split(' ').flatMap((word) => {
+      const values = [...word].filter((value) => value !== '.')
+      const bytes = batch(values, { baseOffset: end, lastOffsetDelta: word.length - 1, leaderEpoch: 0 })
+      end += word.length
+      return values.length > 0 ? BatchView.at(bytes) : []
+    })
+  }
+  const cases: [own: string, leader: string, from: number | undefined][] = [
+    ['ab cd ef', 'ab c. e. g', undefined],
+    ['ab cd e.', '.. .. ef g', undefined],
+    ['ab cd ef', '.. .. .. g', undefined],
+    ['ab cd ef', 'ab cd E.. G', 4],
+    ['ab cd e.', 'ab cd EFG', 4],
+    ['ab cd ef', 'ab CD .. G', 2],
+    ['ab cd ef', 'ab C .. F. G', 2],
+    ['ab cd ef', '.. C .. F G', 0],
+    ['ab cd ef', 'ab C. EF G', 2],
+  ]
+  for (const [own, leader, from] of cases) {
+    const { partition, peers } = await replicasOf(logOf(own), logOf(leader))
+    t.equal(await findOtherHistory(new FetchState(partition), peers), from, `${own} beside ${leader}`)
+  }
 })
