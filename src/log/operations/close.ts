@@ -13,6 +13,7 @@ export async function closeLog(log: LogState, flusher: Flusher): Promise<void> {
 
 function finish(log: LogState, flusher: Flusher): void {
   log.writeQueued()
+  if (log.isHalfCompacted) outdateEarlierGapLists(log)
   const { segments, producers, epochs } = log
   const { active } = segments
   // A stop saves syncs on a tiny log. If a power failure takes its time index, its snapshot or its first epochs, the next
@@ -26,4 +27,14 @@ function finish(log: LogState, flusher: Flusher): void {
   // After a clean stop, a missing producer snapshot stands for an empty one, unless the start reads the batches.
   const needsSnapshot = !isTiny || (active.sizeBytes === 0 && producers.producers.size > 0)
   if (producers.snapshots.latest() !== newest && needsSnapshot) flusher.namesChanged()
+}
+
+/**
+ * A start knows an earlier list of gaps by its offset of compaction, which an unfinished compaction has not moved. One
+ * less is always true, and so is that the first record is compacted.
+ */
+function outdateEarlierGapLists(log: LogState): void {
+  const { compactedTo = 0, logStartOffset } = log
+  log.compactedTo = compactedTo > logStartOffset ? compactedTo - 1 : logStartOffset + 1
+  log.gaps.noteCompaction(log.compactedTo)
 }

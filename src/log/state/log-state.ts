@@ -73,6 +73,8 @@ export class LogState {
   writtenEndOffset: number
   /** The offset below which the log is compacted; undefined before the first compaction. */
   compactedTo: number | undefined
+  /** True from the first segment that a compaction has replaced until a compaction has ended. */
+  isHalfCompacted = false
   /** The first tombstone that must stay because compaction has left an older record of its key (`Leftovers`). */
   tombstonesHeldFrom: number | undefined
   /** Compaction may have removed tombstones and transaction markers below the offset `purge.to`. */

@@ -182,6 +182,7 @@ export class Compaction {
     await this.#flusher.flushNames()
     reader.ensureUnchanged()
     this.#log.compactedTo = keysEnd
+    this.#log.isHalfCompacted = false
     this.#log.tombstonesHeldFrom = leftovers.heldFrom
     this.#warnOfLeftovers(leftovers.leftFrom)
   }
@@ -297,6 +298,7 @@ export class Compaction {
       }
       if (purgedTo !== undefined) this.#log.purged(purgedTo)
       purgedTo = undefined
+      this.#log.isHalfCompacted = true
       // Replace the old segments with `target`. If this step fails, `target` is not deleted, because it may hold the
       // only copy of the records.
       this.#log.guard(() => this.#truncator.replace(reader.job, group, target))

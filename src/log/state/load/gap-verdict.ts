@@ -13,6 +13,8 @@ export type Difference =
 export interface GapCase extends Pick<LogFacts, 'clean' | 'lastWriter' | 'isCompactedByOthers'> {
   /** An outdated list is from before the last compaction in `cleaner-offset-checkpoint`. */
   readonly list: 'unverified' | 'outdated' | 'current'
+  /** True if the list has exactly the offset of that checkpoint. */
+  readonly isOfLastCompaction: boolean
   readonly differences: ReadonlySet<Difference>
   readonly hasKnownDamage: boolean
 }
@@ -37,7 +39,7 @@ const TABLE: readonly (GapVerdict & { applies(one: GapCase): boolean })[] = [
   },
   { applies: (one) => one.lastWriter === 'others' || one.list !== 'current', doubted: 'all' },
   // A clean stop saves the list after the last compaction.
-  { applies: (one) => isOurCleanStop(one) && hasOnly(one, 'shrunk'), doubted: 'nothing' },
+  { applies: (one) => isOurCleanStop(one) && one.isOfLastCompaction && hasOnly(one, 'shrunk'), doubted: 'nothing' },
   // An earlier release rolls without naming its segments.
   { applies: (one) => isOurCleanStop(one) && hasOnly(one, 'later'), doubted: 'later segments' },
   // The files were copied from a running node, or another program has ended in the middle of a compaction.

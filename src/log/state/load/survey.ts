@@ -170,6 +170,7 @@ export class Survey {
       lastWriter,
       isCompactedByOthers,
       list,
+      isOfLastCompaction: gaps.compactedTo === compactedTo,
       differences,
       hasKnownDamage,
     })

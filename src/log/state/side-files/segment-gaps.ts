@@ -53,6 +53,10 @@ export class SegmentGaps {
     return list?.isVerified ?? false
   }
 
+  get compactedTo(): number {
+    return this.#compactedTo
+  }
+
   /** Returns whether the file is from before the compaction that has ended at `offset`. */
   predates(offset: number): boolean {
     return this.#file.exists && this.#compactedTo < offset

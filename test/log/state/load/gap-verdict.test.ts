@@ -6,6 +6,7 @@ const OUR_CLEAN_STOP = {
   clean: true,
   isCompactedByOthers: false,
   list: 'current',
+  isOfLastCompaction: true,
   hasKnownDamage: false,
 } as const
 
@@ -20,6 +21,8 @@ const CASES: Case[] = [
   ['the list is unverified', { list: 'unverified' }, [], 'all'],
   ['the list is outdated', { list: 'outdated' }, ['shrunk'], 'all'],
   ['segments have shrunk', {}, ['shrunk'], 'nothing'],
+  ['segments have shrunk, and a compaction has not ended', { isOfLastCompaction: false }, ['shrunk'], 'all'],
+  ['the segments are as named, and a compaction has not ended', { isOfLastCompaction: false }, [], 'nothing'],
   ['segments have shrunk, after a crash', { clean: false }, ['shrunk'], 'all'],
   ['segments have shrunk, and others have compacted', { isCompactedByOthers: true }, ['shrunk'], 'all'],
   ['segments go on after the list', {}, ['later'], 'later segments'],

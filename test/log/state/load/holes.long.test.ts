@@ -328,3 +328,25 @@ t.test('so is a lost segment that the list names, after an earlier release has a
   for (const file of w.disk.paths().filter((path) => path.startsWith(name(3, '.')))) w.disk.remove(file)
   t.equal(servedWith(w.disk, list, { clean: true, compactedTo: 9 }), 'damage')
 })
+
+t.test('a list of gaps from before a compaction that a stop has interrupted makes no gap a hole', async (t) => {
+  for (const isFirst of [true, false]) {
+    const w = await filled('abcdefghij')
+    if (!isFirst) await compact(w)
+    for (const key of 'cfiklm') w.append(batchOf(300, { key }))
+    w.log.highWatermark = w.log.logEndOffset
+    await w.log.flush()
+    const earlier = w.disk.peek(GAP_LIST)
+    const { sizeBytes } = w.log
+    w.disk.observer = () => w.log.sizeBytes < sizeBytes && w.log.compaction.cancel()
+    await t.rejects(compact(w))
+    w.disk.observer = undefined
+    const offsets = offsetsOf(w)
+    await w.log.close()
+    const stop = { clean: true, compactedTo: w.log.compactionCheckpoint ?? 0 }
+    t.notOk(offsets.includes(2), 'the first segment ends in a gap')
+    t.strictSame(servedWith(w.disk, earlier, stop), offsets)
+    w.disk.open(name(6)).truncate(300)
+    t.equal(servedWith(w.disk, w.disk.peek(GAP_LIST), stop), 'damage', 'a cut beside the right list')
+  }
+})
