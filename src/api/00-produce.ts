@@ -9,7 +9,8 @@
  * - Never creates a topic. Only the client id `__admin_client` may write to internal topics.
  * - Before the first batch of a transaction, the leader asks the transaction's coordinator whether the partition
  *   belongs to the transaction (KIP-890).
- * - Unlike in Apache Kafka, a batch that may overtake its producer's first gets NOT_LEADER_OR_FOLLOWER (ADR 42).
+ * - Unlike in Apache Kafka, a batch that may overtake its producer's first gets NOT_LEADER_OR_FOLLOWER, and one that was
+ *   in flight behind a refused batch gets that batch's retriable error (ADR 42).
  *
  * Version notes:
  * - v0-2 carry message sets of magic 0 or 1, which are stored as magic 2. Apache Kafka 4 advertises these versions for

@@ -1,4 +1,4 @@
-// Tells the guard of first batches (ADR 42) about a Produce request that may never reach the replicas.
+// Tells the guards of a producer's order (ADR 42) about a Produce request that may never reach the replicas.
 import type { ProduceRequest } from '../../protocol/api/00-produce.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { ProduceEntry } from '../replica/types.ts'
@@ -16,8 +16,7 @@ export function noteRefusal(
   { connection }: RequestContext,
   code: ErrorCode,
 ): void {
-  if (connection.library !== undefined)
-    eachEntry(request, (entry) => services.replicas.firstBatchGuard.refused(connection, entry, code))
+  eachEntry(request, (entry) => void services.replicas.refuseBatch(connection, entry, code))
 }
 
 function eachEntry({ topicData }: ProduceRequest, visit: (entry: ProduceEntry) => void): void {

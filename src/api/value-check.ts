@@ -22,7 +22,7 @@ export async function appendChecked(
   const refused = request.entries.flatMap((entry, at) => {
     const refusal = refusals[at]
     if (refusal === undefined) return []
-    services.replicas.firstBatchGuard.refused(connection, entry, refusal.errorCode)
+    services.replicas.refuseBatch(connection, entry, refusal.errorCode)
     return { ...failed(entry.topic, entry.topicId, entry.partition, refusal.errorCode), ...refusal }
   })
   const entries = request.entries.filter((_, at) => refusals[at] === undefined)

@@ -39,12 +39,13 @@ import { offsetForLeaderEpoch } from './serve/epoch-end.ts'
 import { fetch } from './serve/fetch.ts'
 import { FetchMemory } from './serve/fetch-memory.ts'
 import type { FetchSet } from './serve/fetch-set.ts'
-import { FirstBatchGuard } from './serve/first-batch-guard.ts'
+import { FirstBatchGuard, type Sender } from './serve/first-batch-guard.ts'
 import { LargeAppends } from './serve/large-appends.ts'
 import { listOffsets } from './serve/list-offsets.ts'
 import { ProducerBudget } from './serve/producer-budget.ts'
 import { Purgatory } from './serve/purgatory.ts'
 import { readBatches } from './serve/read-batches.ts'
+import { RecentRefusals } from './serve/recent-refusals.ts'
 import { TransactionVerifier } from './transaction-verifier.ts'
 import type {
   AppendListener,
@@ -62,6 +63,7 @@ import type {
   ListOffsetsRequest,
   ListOffsetsResult,
   PartitionName,
+  ProduceEntry,
   ProduceResult,
   WantedDirectory,
 } from './types.ts'
@@ -133,6 +135,7 @@ export class ReplicaManager {
   readonly largeAppends: LargeAppends
   readonly producerBudget: ProducerBudget
   readonly firstBatchGuard: FirstBatchGuard
+  readonly recentRefusals = new RecentRefusals()
   /**
    * Queues that keep the transactional appends of each producer id in order. Their length is bounded by the number of
    * requests in flight.
@@ -364,6 +367,18 @@ export class ReplicaManager {
   append(request: AppendRequest): Promise<ProduceResult[]> {
     const { transactionalId } = request
     return transactionalId === undefined ? append(this, request) : appendInTransaction(this, request, transactionalId)
+  }
+
+  /** Notes that a batch of this connection is not stored, and returns the error that the client shall get. */
+  refuseBatch(connection: Sender, entry: ProduceEntry, code: ErrorCode): ErrorCode {
+    const partition = this.find(entry)
+    let answer = code
+    if (typeof partition !== 'number') {
+      if (code !== ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) this.recentRefusals.refused(connection, partition, code)
+      else answer = this.recentRefusals.errorFor(connection, partition, entry.records)
+    }
+    this.firstBatchGuard.refused(connection, entry, answer)
+    return answer
   }
 
   /** Reads records; see serve/fetch.ts. */

@@ -192,7 +192,7 @@ export class ProduceOperation implements WriteWaiter {
     this.#results[position] = result
     if (result.errorCode === ErrorCode.NONE) return
     const { connection } = this.#request
-    if (connection !== undefined) this.#manager.firstBatchGuard.refused(connection, entry, result.errorCode)
+    if (connection !== undefined) result.errorCode = this.#manager.refuseBatch(connection, entry, result.errorCode)
     const partition = this.#manager.find(entry)
     const topic = typeof partition === 'number' ? undefined : partition.topic
     this.#manager.clientTraffic.refused(topic, result.errorCode, entry.records.length)
@@ -250,6 +250,7 @@ export class ProduceOperation implements WriteWaiter {
       return { ...this.#fail(entry, ErrorCode.NOT_LEADER_OR_FOLLOWER), errorMessage: MAY_OVERTAKE }
     const result = this.#appendTo(partition, entry, runCheck)
     verdict?.stored(client?.clientId ?? '')
+    if (connection !== undefined) this.#manager.recentRefusals.stored(connection, partition)
     return result
   }
 
@@ -338,11 +339,20 @@ export class ProduceOperation implements WriteWaiter {
     const wait = new PartitionWait(
       waiting,
       (appended) => this.#isReplicated(appended),
-      () => this.#resolve!(this.#hold?.then(() => this.#results) ?? this.#results),
+      () => this.#respond(),
     )
     wait.start(this.#manager.produces, timeoutMs)
     // Freed memory starts other requests, which must not append in the middle of this write.
     if (wait.isWaiting || this.#hold) void Promise.resolve().then(this.#request.onWaiting)
+  }
+
+  #respond(): void {
+    const { connection } = this.#request
+    // A batch that was not replicated may be truncated while its error waits behind other responses.
+    for (const { partition, result } of this.#appended)
+      if (connection !== undefined && result.errorCode !== ErrorCode.NONE)
+        this.#manager.recentRefusals.refused(connection, partition, result.errorCode)
+    this.#resolve!(this.#hold?.then(() => this.#results) ?? this.#results)
   }
 
   /**
