@@ -37,6 +37,18 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     ],
   },
   {
+    name: 'out-of-order-behind-a-refusal',
+    breaks: 'a batch that was in flight behind a refused one gets the same error',
+    simulatorFlags: ['--minutes', '0.3'],
+    patches: [{ file: 'src/replica/serve/recent-refusals.ts', find: 'refusal && batch &&', replace: 'false &&' }],
+  },
+  {
+    name: 'throttle-keeps-follower-out',
+    breaks: 'no throttle keeps a follower that has all committed records out of the ISR',
+    simulatorFlags: ['--minutes', '0.3'],
+    patches: [{ file: 'src/replica/replication-quota.ts', find: 'remote === undefined ||', replace: 'true ||' }],
+  },
+  {
     name: 'part-of-a-request-releases-its-buffer',
     breaks: "a request's buffer stays valid until all its parts have been handled",
     tests: ['test/api/produce-holds.long.test.ts'],

@@ -1,6 +1,7 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import { buildBatch } from '../../protocol/records/build.ts'
+import type { HostPort } from '../../src/base/network.ts'
 import type { Partition } from '../../src/replica/partition.ts'
 import { isDeletion, keyOf } from './cleanup.ts'
 import { attempt, type ClusterClient, type Leader } from './cluster-client.ts'
@@ -55,6 +56,16 @@ export const RETRIABLE: readonly ErrorCode[] = [
   ErrorCode.KAFKA_STORAGE_ERROR,
 ]
 
+/** Returns -1 after a pause if the broker gives no id. */
+export async function initProducerId(client: ClusterClient, address: HostPort): Promise<number> {
+  const body = { transactionalId: null, transactionTimeoutMs: 60_000 }
+  const answer = await attempt(() => client.request(address, API_KEY.INIT_PRODUCER_ID, body))
+  if (answer?.errorCode === ErrorCode.NONE) return Number(answer.producerId)
+  await client.sleep(100)
+  await client.refresh()
+  return -1
+}
+
 /**
  * A simulated producer that writes to one partition. The producer keeps track of every acknowledged record, so that the
  * simulator can later check that none was lost. An idempotent one names itself as the Java client, and reacts to errors
@@ -72,8 +83,8 @@ export class Producer {
   #sequence = 0
   /** The sequence number that follows the newest acknowledged batch. */
   #afterAcknowledged = 0
-  /** Describes the first answer on which a producer of librdkafka would have failed for good. */
-  #fatalAnswer: string | undefined
+  /** The answers on which a producer of librdkafka would have failed for good, by the first value of the batch. */
+  readonly #outOfOrder = new Map<string, string>()
   /** Each leader from this epoch on has all acknowledged batches. */
   #acknowledgedEpoch = -1
   /** Number of records created so far. */
@@ -107,7 +118,7 @@ export class Producer {
       const leader = await this.#client.findLeader(topic, partition, () => !this.isDone)
       if (leader === undefined) return
       if (this.options.idempotent && this.#producerId < 0) {
-        await this.#initProducerId(leader)
+        this.#producerId = await initProducerId(this.#client, leader.address)
         continue
       }
       if (!this.#world.producersPaused)
@@ -119,15 +130,6 @@ export class Producer {
         await this.#client.sleep(20 + random.below(200))
       }
     }
-  }
-
-  async #initProducerId({ address }: Leader): Promise<void> {
-    const body = { transactionalId: null, transactionTimeoutMs: 60_000 }
-    const answer = await attempt(() => this.#client.request(address, API_KEY.INIT_PRODUCER_ID, body))
-    if (answer?.errorCode === ErrorCode.NONE) this.#producerId = Number(answer.producerId)
-    if (this.#producerId >= 0) return
-    await this.#client.sleep(100)
-    await this.#client.refresh()
   }
 
   #newBatch(): Batch {
@@ -252,19 +254,23 @@ export class Producer {
    * not idempotent, it only counts what acks=1 has lost.
    *
    * @param values all records of the partition
+   * @param givenUp uncommitted records whose loss an operator has accepted. Their retry is stored behind later records.
    */
-  verify(values: readonly string[]): void {
+  verify(values: readonly string[], givenUp: ReadonlySet<string> = new Set()): void {
     const kept = new Set(values)
     for (const value of this.#unreplicated)
       if (!kept.has(value)) this.#world.count('legal: records that acks=1 has lost')
     if (!this.options.idempotent) return
     let last = -1
     for (const value of values.filter((other) => other.startsWith(`${this.#name}:`))) {
+      must(kept.delete(value), 'a duplicate or reordered record', () => `${this.#name}: ${value} is stored twice`)
+      if (givenUp.has(value)) continue
       const number = Number(value.slice(this.#name.length + 1))
       must(number > last, 'a duplicate or reordered record', () => `${this.#name}: ${value} follows record ${last}`)
       last = number
     }
-    must(this.#fatalAnswer === undefined, 'unexpected error for a producer', () => this.#fatalAnswer!)
+    for (const [value, answer] of this.#outOfOrder)
+      must(givenUp.has(value), 'unexpected error for a producer', () => answer)
   }
 
   #checkResult(batch: Batch, code: ErrorCode | undefined, mayLackPrevious: boolean): void {
@@ -273,6 +279,6 @@ export class Producer {
     const answer = `${this.#name}: ${this.options.topic}-${this.options.partition} rejects ${batch.values[0]} with ${errorName(code)}`
     must(code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, 'unexpected error for a producer', () => answer)
     // The run goes on, so that it also shows the duplicates which the Java client writes next.
-    this.#fatalAnswer ??= answer
+    this.#outOfOrder.set(batch.values[0]!, answer)
   }
 }

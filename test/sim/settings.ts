@@ -43,7 +43,13 @@ function spell(value: Value, random: SeededRandom): string {
 type Scope = { readonly topic: string } | { readonly nodeId: number } | 'all nodes'
 
 /** Sets a value, or deletes it if it is undefined. Returns whether the change was acknowledged. */
-async function alter(world: World, client: ClusterClient, scope: Scope, name: string, to?: Value): Promise<boolean> {
+export async function alter(
+  world: World,
+  client: ClusterClient,
+  scope: Scope,
+  name: string,
+  to?: Value,
+): Promise<boolean> {
   const { topic, nodeId } = { topic: undefined, nodeId: undefined, ...(scope !== 'all nodes' && scope) }
   const value = to === undefined ? null : spell(to, client.random)
   const configs = [{ name, configOperation: value === null ? OPERATION.DELETE : OPERATION.SET, value }]
@@ -63,6 +69,11 @@ async function alter(world: World, client: ClusterClient, scope: Scope, name: st
   return errorCode === ErrorCode.NONE
 }
 
+/** Repeats a change until it is acknowledged. */
+export async function insist(...change: Parameters<typeof alter>): Promise<void> {
+  while (!(await attempt(() => alter(...change)))) await change[1].sleep(RETRY_MS)
+}
+
 /** Returns the dynamic values that forbid unclean elections, although the nodes' files allow them. */
 function uncleanValues({ traits, nodes }: World): (readonly [Scope, boolean])[] {
   const ofEach = nodes.map(({ id }) => [{ nodeId: id }, false] as const)
@@ -74,9 +85,7 @@ function uncleanValues({ traits, nodes }: World): (readonly [Scope, boolean])[] 
 
 /** Call this before the first fault. */
 export async function forbidUncleanElections(world: World, client: ClusterClient): Promise<void> {
-  for (const [scope, value] of uncleanValues(world)) {
-    while (!(await attempt(() => alter(world, client, scope, UNCLEAN_ELECTION, value)))) await client.sleep(RETRY_MS)
-  }
+  for (const [scope, value] of uncleanValues(world)) await insist(world, client, scope, UNCLEAN_ELECTION, value)
 }
 
 /** Sets or deletes one value. Returns false if the client needs new metadata. */

@@ -17,12 +17,14 @@ import { runDiskDamage } from './disk-damage/run.ts'
 import { forbidAlarms } from './false-alarms.ts'
 import { FaultScriptRunner } from './fault-script-runner.ts'
 import type { History } from './history.ts'
+import { LibrdkafkaProducer } from './librdkafka-producer.ts'
 import { MixedWorkload } from './mixed/mixed-workload.ts'
 import { Nemesis } from './nemesis.ts'
 import { finished, until } from './phases.ts'
 import { findUnhealthy } from './progress.ts'
 import { hasQuietTopic, QUIET } from './quiet-partitions.ts'
 import { FRAGILE, forbidUncleanElections } from './settings.ts'
+import { findKeptOut, setThrottle } from './throttles.ts'
 import { runTiered } from './tiered/run.ts'
 import { findOpenTransactions } from './transactions/open-transactions.ts'
 import type { TransactionWorkload } from './transactions/transaction-workload.ts'
@@ -35,6 +37,7 @@ import { World } from './world.ts'
  * records to acknowledge.
  */
 const VERIFIED_WITHIN_MS = 300_000
+const THROTTLED_MS = 2000
 /** The seeds that are multiples of this run the development profile. */
 const DEVELOPMENT_EVERY = 4
 
@@ -176,6 +179,9 @@ async function runPhases(
   if (!(await finished(world, 'topic creation', workload.start()))) return
   const mixed = new MixedWorkload(world, workload)
   if (!options.groups && !(await finished(world, 'mixed topics', mixed.start()))) return
+  const hasLibrdkafka = world.traits.replication.hasLibrdkafka && !options.groups && !options.diskCrashes
+  const librdkafka = hasLibrdkafka && world.nodes.length >= 3 ? new LibrdkafkaProducer(world, workload) : undefined
+  if (librdkafka && !(await finished(world, 'topics of librdkafka', librdkafka.start()))) return
   mixed.startOperators()
   nemesis.start()
   if (!options.groups) scripts.start()
@@ -185,12 +191,15 @@ async function runPhases(
   const stopping = mixed.stop()
   scripts.end()
   nemesis.pause()
+  if (world.traits.replication.throttledSide) await outlastThrottle(world, workload, nemesis)
   await until(world, 'recovery', () => {
     nemesis.bootStoppedNodes()
     return findUnhealthy(world)
   })
   if (world.violation) return
   workload.stopProducing()
+  librdkafka?.stop()
+  if (librdkafka) await until(world, 'librdkafka', () => librdkafka.unfinished())
   await until(world, 'producers', () =>
     workload.producers
       .filter(({ isDone }) => !isDone)
@@ -209,6 +218,26 @@ async function runPhases(
   )
   await until(world, 'moves', () => findUnfinished(world))
   await finished(world, 'verification', workload.verify(), VERIFIED_WITHIN_MS)
+  if (librdkafka && !world.violation) await finished(world, 'records of librdkafka', librdkafka.verify())
+}
+
+/** The cluster begins to recover under the lowest throttle. */
+async function outlastThrottle(world: World, workload: Workload, nemesis: Nemesis): Promise<void> {
+  const client = workload.client('last-throttler')
+  let isSet = false
+  void setThrottle(world, client, 1).then(
+    () => {
+      isSet = true
+    },
+    (error: unknown) => world.fail(error),
+  )
+  await until(world, 'the last throttle', () => {
+    nemesis.bootStoppedNodes()
+    return isSet && world.nodes.every(({ state }) => state === 'up') ? [] : ['it is not set, or a node is down']
+  })
+  await world.run(THROTTLED_MS)
+  await until(world, 'followers at the high watermark', () => findKeptOut(world))
+  await finished(world, 'the end of the throttle', setThrottle(world, client))
 }
 
 async function applySettings(world: World, workload: Workload): Promise<void> {

@@ -94,6 +94,10 @@ const TRAITS = {
     changesValues: HALF,
     movesBesideDeadReplicas: HALF,
   },
+  replication: {
+    throttledSide: [USUAL, USUAL, USUAL, 'leader', 'leader', 'follower'] as const,
+    hasLibrdkafka: HALF,
+  },
 }
 
 type Table = typeof TRAITS
@@ -108,13 +112,12 @@ function choose(pick: (values: readonly unknown[], section: string) => unknown):
 
 export const NO_TRAITS: Traits = choose(([first]) => first)
 
+const APART = ['threads', 'settings', 'replication']
+
 /** @param apart draws the sections that only some runs have. A section without a generator is off. */
-export const drawTraits = (
-  random: SeededRandom,
-  apart: Partial<Record<'threads' | 'settings', SeededRandom>> = {},
-): Traits =>
+export const drawTraits = (random: SeededRandom, apart: Readonly<Record<string, SeededRandom>> = {}): Traits =>
   choose((values, section) =>
-    section === 'threads' || section === 'settings' ? (apart[section]?.pick(values) ?? values[0]) : random.pick(values),
+    APART.includes(section) ? (apart[section]?.pick(values) ?? values[0]) : random.pick(values),
   )
 
 export const drawCodec = ({ traits }: { traits: Traits }, random: SeededRandom): Codec =>

@@ -16,6 +16,7 @@ import { History, type PartitionHistory } from './history.ts'
 import { Producer, type ProducerOptions } from './producer.ts'
 import { QUIET, readInSessions } from './quiet-partitions.ts'
 import { ownLimit } from './settings.ts'
+import { throttledReplicas } from './throttles.ts'
 import { TransactionWorkload } from './transactions/transaction-workload.ts'
 import { must } from './violation.ts'
 import { Voters } from './voters.ts'
@@ -108,7 +109,8 @@ export class Workload {
   /** Creates the topics, with retries, and starts all clients. */
   async start(): Promise<void> {
     const admin = this.client('admin')
-    for (const topic of this.#topics) await this.createTopic(admin, topic)
+    for (const topic of this.#topics)
+      await this.createTopic(admin, { ...topic, configs: { ...topic.configs, ...throttledReplicas(this.#world) } })
     for (const { name, partitions } of this.#topics) {
       if (name === QUIET.name) this.#startQuietClients()
       else for (let index = 0; index < partitions; index++) this.#startClients(name, index)

@@ -117,7 +117,11 @@ export class World {
     this.random = new SeededRandom(seed)
     this.threadRandom = new SeededRandom(~seed).fork()
     const apart = hasAllTraits
-      ? { threads: this.threadRandom, settings: new SeededRandom(seed + SETTINGS_SALT).fork() }
+      ? {
+          threads: this.threadRandom,
+          settings: new SeededRandom(seed + SETTINGS_SALT).fork(),
+          replication: new SeededRandom(seed + 2 * SETTINGS_SALT).fork(),
+        }
       : {}
     this.traits = hasTraits ? drawTraits(this.random.fork(), apart) : NO_TRAITS
     this.firstCorrelationId = seed % 3 === 0 ? 2 ** 31 - 1 - (seed % 20) : 0

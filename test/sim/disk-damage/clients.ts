@@ -103,7 +103,10 @@ export class Clients {
       return
     }
     if (log.start > 0) return
-    producer.verify(delivered.map(({ value }) => value!))
+    producer.verify(
+      delivered.map(({ value }) => value!),
+      log.givenUpValues,
+    )
     const committed = new CommittedRecords(log.name, this.#ledger)
     const consume = committed.newConsumer()
     for (const { offset, value } of delivered) consume(offset, value!)

@@ -70,7 +70,9 @@ export class CommitChecker implements Checker {
   /** Call this before the operator gives up the damaged records of a log, which the node then never commits. */
   giveUp(node: SimNode, log: Log): void {
     const [name, pending] = [partitionDirName(log), this.#pending.get(node)!]
-    pending.set(name, pending.get(name)?.filter(({ offset }) => log.damage.at(offset) === undefined) ?? [])
+    const isLost = ({ offset }: StoredRecord): boolean => log.damage.at(offset) !== undefined
+    for (const { value } of pending.get(name)?.filter(isLost) ?? []) this.logOf(name).givenUpValues.add(value!)
+    pending.set(name, pending.get(name)?.filter((record) => !isLost(record)) ?? [])
     this.logOf(name).givenUpTo = log.damage.ranges.at(-1)!.end
   }
 

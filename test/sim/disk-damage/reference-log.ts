@@ -19,6 +19,8 @@ export class ReferenceLog {
   start = 0
   /** The end of the offsets whose loss the operator has accepted. Readers pass them without a record. */
   givenUpTo = 0
+  /** The values of the uncommitted records among them. */
+  readonly givenUpValues = new Set<string>()
   /** The hosts on which a transaction index and its checksum were damaged. They may lack aborts until they scrub it. */
   readonly mayLackAborts = new Set<string>()
   /** True once a segment has come back as it was before a compaction. Its batches are valid, so no node can tell. */

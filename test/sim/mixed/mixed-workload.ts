@@ -1,5 +1,6 @@
 import { attempt, type ClusterClient } from '../cluster-client.ts'
 import { changeSetting } from '../settings.ts'
+import { changeThrottle } from '../throttles.ts'
 import type { TopicPlan, Workload } from '../workload.ts'
 import type { World } from '../world.ts'
 import { BRIEF_TOPIC, sendAndClose } from './brief-producer.ts'
@@ -60,6 +61,8 @@ export class MixedWorkload {
     const world = this.#world
     const { changesValues, movesBesideDeadReplicas } = world.traits.settings
     if (changesValues) void this.#repeat(this.#workload.client('tuner'), 1000, (client) => changeSetting(world, client))
+    if (world.traits.replication.throttledSide)
+      void this.#repeat(this.#workload.client('throttler'), 2000, (client) => changeThrottle(world, client))
     if (movesBesideDeadReplicas)
       void this.#repeat(this.#workload.client('rescuer'), 700, (client) => moveBesideDeadReplica(world, client))
   }
