@@ -22,6 +22,8 @@ export interface StoreProblem {
 /** What an operator asks a broker to do. */
 export type StoreTask =
   | { readonly kind: 'take-over' }
+  /** Lists the topics that only the store has, and begins to delete the one with this id. */
+  | { readonly kind: 'purge'; readonly topicId?: string | undefined }
   | {
       readonly kind: 'scrub' | 'accept-loss'
       /** Tells a repeated request from a new one. */
@@ -35,8 +37,9 @@ export type StoreTask =
 /** Returns undefined for anything but the JSON of a task. */
 export function parseStoreTask(text: string): StoreTask | undefined {
   try {
-    const { kind, id, reads, topic, partition } = JSON.parse(text)
+    const { kind, id, reads, topic, partition, topicId } = JSON.parse(text)
     if (kind === 'take-over') return { kind }
+    if (kind === 'purge') return topicId === undefined || typeof topicId === 'string' ? { kind, topicId } : undefined
     const isScrub = (kind === 'scrub' || kind === 'accept-loss') && typeof id === 'string'
     // A partition of null, which is the JSON of NaN, must not come to mean all partitions.
     const hasScope =
@@ -72,11 +75,20 @@ export interface StoreScrubRound {
   moreLosses: number
 }
 
+/** A topic whose segments the cluster has uploaded, and that its metadata lacks. */
+export interface UnknownTopic {
+  readonly topic: string
+  readonly topicId: string
+  readonly bytes: number
+}
+
 export interface StoreEvidence {
   readonly name: string
   readonly problem?: StoreProblem | undefined
   /** The running or the last scrub. */
   readonly scrub?: StoreScrubRound | undefined
-  /** Why the take-over has failed. */
+  /** The answer to a purge. */
+  readonly unknown?: readonly UnknownTopic[] | undefined
+  /** Why the take-over or the purge has failed. */
   readonly failure?: string | undefined
 }

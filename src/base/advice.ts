@@ -64,6 +64,9 @@ export function clusterCommands({ servers, commandConfig }: Reach = {}) {
         ...(offset === undefined ? ['--shift-by', 1] : ['--to-offset', offset + 1]),
         '--execute',
       ),
+    /** Without an id, it only lists the topics. */
+    purgeStored: (topicId?: string) =>
+      line('storage', 'purge', ...(topicId === undefined ? [] : [`--topic-id=${topicId}`])),
     takeOverStore: () => line('storage', 'take-over'),
     terminateTransaction: (transactionalId: string) =>
       line('transactions', 'terminate', ...positional('--transactional-id', transactionalId)),

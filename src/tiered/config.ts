@@ -6,12 +6,6 @@ export const tieringConfig = configTable({
     update: 'cluster-wide',
     doc: "Whether an empty follower of a tiered partition begins after the last uploaded segment, not at the leader's local start.",
   }),
-  'odradek.tiered.unknown.topic.delay.ms': long({
-    default: 86_400_000,
-    min: 0,
-    update: 'cluster-wide',
-    doc: 'Milliseconds for which a running broker leaves the segments of a topic in the store that is gone, but whose deletion it has not seen.',
-  }),
   'remote.list.offsets.request.timeout.ms': long({
     default: 30000,
     min: 1,

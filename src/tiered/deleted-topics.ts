@@ -1,3 +1,5 @@
+import type { UnknownTopic } from '../../protocol/store-observations.ts'
+import { clusterCommands } from '../base/advice.ts'
 import { RecentMap } from '../base/bounded.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import type { TieringContext } from './context.ts'
@@ -15,13 +17,17 @@ const MAX_REMEMBERED_TOPICS = 10_000
 /**
  * Removes the segments of deleted topics. The last leader of a partition does so at once, as in Apache Kafka. In case
  * it was down or is interrupted, the live broker with the lowest id searches all metadata now and then.
+ * A topic that is gone without this broker having seen its deletion may only be forgotten by a recovered quorum, so its
+ * segments stay until an operator purges them.
  */
 export class DeletedTopics {
   readonly #context: TieringContext
   /** The ids of the topics whose deletion this broker has seen. */
   readonly #seen = new RecentMap<string, true>(MAX_REMEMBERED_TOPICS)
-  readonly #led = new Set<StoredPartition>()
-  readonly #unknownSinceMs = new WeakMap<Catalog, number>()
+  readonly #led = new Map<string, StoredPartition>()
+  /** The ids of the unknown topics that an operator has given up, and of those of which the log has told. */
+  readonly #purged = new RecentMap<string, true>(MAX_REMEMBERED_TOPICS)
+  readonly #reported = new RecentMap<string, true>(MAX_REMEMBERED_TOPICS)
   #rounds = 0
 
   constructor(context: TieringContext) {
@@ -31,7 +37,26 @@ export class DeletedTopics {
   add({ id: topicId, name: topic, partitions }: TopicImage): void {
     this.#seen.set(topicId, true)
     for (const { index, leader } of partitions.values())
-      if (leader === this.#context.brokerId) this.#led.add({ topic, topicId, partition: index })
+      if (leader === this.#context.brokerId) this.#led.set(`${topicId}-${index}`, { topic, topicId, partition: index })
+  }
+
+  /** Returns the topics that this cluster has uploaded and does not know. The next round deletes those of `purgedId`. */
+  async unknown(purgedId: string | undefined): Promise<UnknownTopic[]> {
+    const { metadata, cluster } = this.#context
+    for (const source of metadata.partitions) await source.refresh()
+    const { topics } = await cluster.currentImage()
+    const found = new Map<string, UnknownTopic>()
+    for (const catalog of metadata.partitions.flatMap((source) => [...source.catalogs()])) {
+      const { topic, topicId } = catalog.partition
+      const own = topics.byId.has(topicId) ? [] : this.#ownSegments(catalog)
+      if (own.length === 0) continue
+      const bytes = own.reduce((sum, { sizeBytes }) => sum + sizeBytes, found.get(topicId)?.bytes ?? 0)
+      found.set(topicId, { topic, topicId, bytes })
+      if (topicId !== purgedId) continue
+      this.#purged.set(topicId, true)
+      this.#led.set(`${topicId}-${catalog.partition.partition}`, catalog.partition)
+    }
+    return [...found.values()]
   }
 
   /** A partition that fails does not hold up the others. */
@@ -42,17 +67,17 @@ export class DeletedTopics {
       if (!isFailure(error)) throw error
       failures.push(error)
     }
-    for (const partition of this.#led) await this.#clearLed(partition).catch(note)
+    for (const [key, partition] of this.#led) await this.#clearLed(key, partition).catch(note)
     if (this.#rounds++ % SWEEP_ROUNDS === 0)
       for (const source of metadata.partitions) await this.#sweep(source).catch(note)
     if (failures.length > 0) throw failures[0]
   }
 
-  async #clearLed(partition: StoredPartition): Promise<void> {
+  async #clearLed(key: string, partition: StoredPartition): Promise<void> {
     const { metadata } = this.#context
     await metadata.partitionOf(partition)?.refresh()
     await this.#clear(metadata.known(partition))
-    this.#led.delete(partition)
+    this.#led.delete(key)
   }
 
   async #sweep(source: MetadataPartition): Promise<void> {
@@ -71,32 +96,32 @@ export class DeletedTopics {
   }
 
   async #clear(catalog: Catalog): Promise<void> {
-    const { cluster } = this.#context
-    const { topicId } = catalog.partition
-    const all = catalog.entries().map(({ segment }) => segment)
-    if (this.#seen.get(topicId)) return this.#delete(catalog, all)
-    // An unknown topic may be newer than this broker's image, or its records may be mirrored from another cluster.
-    const own = all.filter(({ segmentId }) => isOwnId(segmentId, clusterIdsOf(cluster)))
-    if (own.length === 0 || (await cluster.currentImage()).topics.byId.has(topicId)) return
-    if (this.#hasWaitedFor(catalog)) await this.#delete(catalog, own)
+    const { cluster, logger } = this.#context
+    const { topic, topicId } = catalog.partition
+    if (this.#seen.get(topicId)) return this.#delete(catalog, segmentsOf(catalog))
+    const own = this.#ownSegments(catalog)
+    if (this.#purged.get(topicId)) return this.#delete(catalog, own)
+    // An unknown topic may be newer than this broker's image.
+    if (own.length === 0 || this.#reported.get(topicId)) return
+    if ((await cluster.currentImage()).topics.byId.has(topicId)) return
+    this.#reported.set(topicId, true)
+    logger.warn(
+      'tiered storage has segments of a topic that is gone, which may be the only copy of its records. ' +
+        `"${clusterCommands().purgeStored()}" says how to delete them`,
+      { topic, topicId },
+    )
+  }
+
+  /** The records of other segments may be mirrored from another cluster. */
+  #ownSegments(catalog: Catalog): RemoteSegment[] {
+    const clusterIds = clusterIdsOf(this.#context.cluster)
+    return segmentsOf(catalog).filter(({ segmentId }) => isOwnId(segmentId, clusterIds))
   }
 
   async #delete({ partition }: Catalog, segments: readonly RemoteSegment[]): Promise<void> {
     await deleteSetAside(this.#context, partition)
     await deleteSegments(this.#context, segments)
   }
-
-  /** The metadata quorum may have lost the topic, so an operator gets time to save its objects. */
-  #hasWaitedFor(catalog: Catalog): boolean {
-    const { clock, config, logger } = this.#context
-    if (!this.#unknownSinceMs.has(catalog)) {
-      this.#unknownSinceMs.set(catalog, clock.monotonicMs())
-      const { topic, topicId } = catalog.partition
-      logger.warn(
-        'tiered storage has segments of a topic that is gone; they are deleted after odradek.tiered.unknown.topic.delay.ms',
-        { topic, topicId },
-      )
-    }
-    return clock.monotonicMs() - this.#unknownSinceMs.get(catalog)! >= config['odradek.tiered.unknown.topic.delay.ms']
-  }
 }
+
+const segmentsOf = (catalog: Catalog): RemoteSegment[] => catalog.entries().map(({ segment }) => segment)

@@ -164,6 +164,7 @@ export class Tiering implements RemoteLogs {
   /** Begins a task of an operator, if there is one, and tells how the store is. */
   async ask(task: StoreTask | undefined): Promise<StoreEvidence> {
     const { ownership, store, onFatal } = this.#context
+    if (task?.kind === 'purge') return { name: store.name, ...(await this.#purge(task.topicId)) }
     let failure: string | undefined
     if (task?.kind === 'take-over') {
       failure = await this.#takeOver()
@@ -172,6 +173,23 @@ export class Tiering implements RemoteLogs {
       this.#scrub.run().catch(onFatal)
     }
     return { name: store.name, problem: ownership.problem, scrub: this.#scrub?.round, failure }
+  }
+
+  /** Answers with what was there before this call, so the caller repeats it until the topic is gone. */
+  async #purge(topicId: string | undefined): Promise<Pick<StoreEvidence, 'unknown' | 'failure'>> {
+    try {
+      if (topicId !== undefined && this.isRehearsal) return { failure: 'a rehearsal deletes nothing' }
+      const unknown = await this.#deletedTopics.unknown(topicId)
+      if (!unknown.some((one) => one.topicId === topicId)) return { unknown }
+      const hasEnded = await this.#context.scheduler.atMost(
+        BRIEF_MS,
+        this.#clearDeletedTopics().then(() => true),
+      )
+      return { unknown, failure: hasEnded ? this.#clearing.problem : undefined }
+    } catch (error) {
+      if (!isFailure(error)) throw error
+      return { failure: error.message }
+    }
   }
 
   async #takeOver(): Promise<string | undefined> {

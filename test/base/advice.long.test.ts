@@ -51,6 +51,7 @@ const USES: { [Name in keyof ClusterCommands]: [args: Parameters<ClusterCommands
   scrub: [[], /no damage/],
   giveUpStored: [['cold'], /No records of cold are lost/],
   takeOverStore: [[], /now owns/],
+  purgeStored: [[], /has no topic that this cluster has forgotten/],
   electUnclean: [[], /leader/],
   cancelReassignment: [['orders'], /reassign/],
   allow: [['User:CN=a b', 'Read', 'GROUP', GROUP], /name=a group.*principal=User:CN=a b, host=\*, operation=READ/s],

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { type BrokerOptions, startBroker, startCluster } from '../../src/index.ts'
 import type { TestControls } from '../../src/tools/controls/controls.ts'
-import { runCommand } from '../entry/cli/command.ts'
+import { runCommand, wordsOf } from '../entry/cli/command.ts'
 import { livePaths } from '../live-paths.ts'
 import { Program, ready, startBrokerProcess } from '../node/broker-process.ts'
 import { freePortRow } from '../ports.ts'
@@ -148,4 +148,37 @@ t.test('startCluster, --brokers and --processes restore a topic, and an empty br
   const { program } = await startBrokerProcess({ args: store })
   await program.waitFor('the hint', ({ stderr }) => /topics of another cluster \(cold\).*--restore/.test(stderr))
   await program.kill()
+})
+
+t.test('after a recovery from older metadata in production, only commands delete records', async (t) => {
+  const { path, start, offloaded, storedLogs } = siteOf(t)
+  const production = { profile: 'production', config: QUICK_TIERING } as const
+  const topics = { cold: { seed: ['a'], config: COLD }, kept: { seed: ['k'], config: { 'retention.ms': 3_600_000 } } }
+  const first = await start('data', { ...production, topics })
+  await offloaded('data', 1)
+  await first.stop()
+  const metadata = path('data/__cluster_metadata-0')
+  cpSync(metadata, path('older'), { recursive: true })
+  const second = await start('data', { ...production, topics: { forgotten: { seed: ['f'], config: COLD } } })
+  await command(second, 'configs alter topic kept --add-config retention.ms=-1')
+  await until(() => storedLogs() === 2)
+  await second.stop()
+  rmSync(metadata, { recursive: true })
+  renameSync(path('older'), metadata)
+  const recovered = await runCommand(['storage', 'recover', '-d', path('data'), '--execute'])
+  t.match(recovered, { code: 0, stdout: /on hold.*odradek storage resume-cleaning/ })
+
+  const broker = await start('data', production)
+  t.has(await command(broker, 'storage take-over'), { code: 0 })
+  for (const _ of [1, 2]) await broker.clock.advance('36h')
+  t.same([valuesOf(await broker.messages('kept')), storedLogs()], [['k'], 2])
+
+  const { stdout } = await command(broker, 'storage purge')
+  t.match(stdout, /^forgotten has [^\n]*\n$/)
+  t.match(await command(broker, 'storage purge --topic-id other'), { code: 1, stderr: /no forgotten topic/ })
+  t.equal(storedLogs(), 2)
+  t.match(await runCommand(wordsOf(/odradek (.*)/.exec(stdout)![1]!)), { code: 0, stdout: /^Deleted .* of forgotten/ })
+  t.match(await command(broker, 'storage resume-cleaning'), { stdout: 'resume in cold, kept.' })
+  await broker.clock.advance('2h')
+  t.same([await broker.messages('kept'), storedLogs(), await read(broker)], [[], 1, ['a']])
 })

@@ -4,7 +4,6 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { buildBatch } from '../../protocol/records/build.ts'
 import { encodeSegmentRecord, SEGMENT_STATE } from '../../protocol/tiered/index.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
-import { RESOURCE } from '../../src/metadata/image.ts'
 import { REMOTE_METADATA_TOPIC } from '../../src/metadata/topic-names.ts'
 import { obsoleteSegments } from '../../src/tiered/lead/expiry.ts'
 import { Catalog, recordOf } from '../../src/tiered/metadata/catalog.ts'
@@ -168,8 +167,11 @@ t.test('the objects of a deleted topic are removed, also after a restart, but ne
     bucket.faults = () => undefined
   })
   await topic.rounds()
-  t.equal(topic.keys().length, 3 + foreign.length, 'a topic that may only be lost is kept for a day')
-  await cluster.configure(RESOURCE.BROKER, '', { 'odradek.tiered.unknown.topic.delay.ms': '100' })
+  t.equal(topic.keys().length, 3 + foreign.length, 'a topic that may only be lost is kept')
+  const tiering = cluster.components(1).broker!.tiering!
+  const { unknown } = await cluster.outcome(tiering.ask({ kind: 'purge' }))
+  t.match(unknown, [{ topic: 't' }])
+  await cluster.outcome(tiering.ask({ kind: 'purge', topicId: unknown![0]!.topicId }))
   await topic.rounds(SWEEP_ROUNDS + 3)
   t.same(topic.keys(''), foreign)
 })

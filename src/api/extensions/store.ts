@@ -4,6 +4,7 @@ import type { Caller } from './extension.ts'
 
 export const askStore = ({ services, may }: Caller, task?: StoreTask): Promise<StoreEvidence | null> | undefined =>
   services.observer?.askStore(task).then((answer) => {
+    if (answer?.unknown) return { ...answer, unknown: answer.unknown.filter(({ topic }) => may.topic(topic)) }
     if (answer?.scrub === undefined) return answer
     const { scrub } = answer
     const partitions = scrub.partitions.filter(({ topic }) => may.topic(topic))
@@ -16,7 +17,7 @@ export const askStore = ({ services, may }: Caller, task?: StoreTask): Promise<S
 
 export function runStoreTask(task: StoreTask, caller: Caller): Promise<StoreEvidence | null> | undefined {
   const { services, context } = caller
-  if (task.kind !== 'scrub')
+  if (task.kind === 'purge' ? task.topicId !== undefined : task.kind !== 'scrub')
     services.logger.info(`a client has asked tiered storage for ${task.kind}`, senderOf(context))
   return askStore(caller, task)
 }

@@ -6,7 +6,7 @@ export const PROFILES = ['development', 'production'] as const
 export type Profile = (typeof PROFILES)[number]
 
 /**
- * The defaults in which development differs from production (ADR 29). No other code asks for the profile.
+ * The defaults in which development differs from production (ADR 29). Other code rarely asks for the profile.
  * Those in src/clients/shortcuts.ts hold only for some client libraries.
  * The keys of one row must fit each other, such as an interval and its minimum: if one is set, the row does not apply.
  */
@@ -23,8 +23,6 @@ export const DEVELOPMENT_DEFAULTS: readonly Partial<BrokerConfig>[] = [
   { 'odradek.advertise.connected.address.enable': true },
   { 'odradek.quorum.start.wait.ms': 0 },
   { 'odradek.auto.recover.enable': true },
-  // After a recovery, a topic that seems deleted may only have been forgotten.
-  { 'odradek.tiered.unknown.topic.delay.ms': Number.MAX_SAFE_INTEGER },
   // No operator saves these records in time. Only a lack of space removes them.
   { 'odradek.set.aside.retention.ms': Number.MAX_SAFE_INTEGER },
   { 'odradek.set.aside.retention.bytes': Number.MAX_SAFE_INTEGER },

@@ -16,6 +16,7 @@ import { addressesOf } from '../../quorum/setup.ts'
 import { isOwnController } from '../config/cluster-layout.ts'
 import { type BrokerConfig, ConfigError } from '../config/config.ts'
 import { isController } from '../config/listeners.ts'
+import { keepingRecords } from '../recovery/record-keeping.ts'
 import { LOST_CONTROLLERS_REMEDY, nodeIdsIn, ownDirs } from './data-dirs.ts'
 import { firstFeatures, metadataDir, storageDirs } from './format-storage.ts'
 import { storedLayout } from './stored-layout.ts'
@@ -103,7 +104,14 @@ function recoverLocked(
     print(`Nothing was changed. ${where}`)
     return
   }
-  print(`Recovered. The former files are in ${quorum.rebuild(recovery, plan).join(', ')}.`)
+  // No note lets the cluster take its tiered storage back by itself: the operator knows whether another copy runs.
+  const image = keepingRecords(plan.image, {
+    logs: [],
+    doubted: undefined,
+    hasStore: false,
+    nowMs: system.clock.wallMs(),
+  })
+  print(`Recovered. The former files are in ${quorum.rebuild(recovery, { ...plan, image }).join(', ')}.`)
   if (isCluster) print('Start the cluster.')
   else print('Start this node first, and then the others. Controllers that have lost data start on empty directories.')
   if (plan.voters !== undefined && config['controller.quorum.bootstrap.servers'].length > 0)
@@ -144,7 +152,7 @@ const planLines = ({ sources, snapshot, voters }: RecoveryPlan, id: number): str
   voters
     ? `- Make node ${id} the only voter.`
     : `- Let node ${id} lead alone until a majority of controller.quorum.voters has copied its log.`,
-  '- Delete and compact records by the topic configurations of this metadata. To repeat a lost change first, start the brokers with log.initial.task.delay.ms=3600000 and log.cleaner.enable=false.',
+  `- Put retention and compaction on hold, since a lost change may have lifted a limit. Check the topics' configs, and then run ${clusterCommands().resumeCleaning()}.`,
   `- Skip ${EPOCH_JUMP} leader epochs of each partition, and ${PRODUCER_ID_JUMP} producer ids.`,
   `- Let each partition elect its most complete replica. ${clusterCommands().electUnclean()} ends the wait for absent brokers.`,
 ]

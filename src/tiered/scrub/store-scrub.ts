@@ -12,7 +12,7 @@ import { verifySegment } from './verify.ts'
 /** Bounds the answer when a whole store is gone. */
 const MAX_LOSSES = 1000
 
-type Task = Exclude<StoreTask, { kind: 'take-over' }>
+type Task = Exclude<StoreTask, { kind: 'take-over' | 'purge' }>
 
 /** Compares the store with the metadata of the partitions that this broker leads, for `odradek scrub`. */
 export class StoreScrub {

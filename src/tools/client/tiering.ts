@@ -51,7 +51,7 @@ export interface ClusterStoreScrub {
   readonly unchecked: readonly string[]
 }
 
-type ScrubTask = Omit<Exclude<StoreTask, { kind: 'take-over' }>, 'id'>
+type ScrubTask = Omit<Exclude<StoreTask, { kind: 'take-over' | 'purge' }>, 'id'>
 
 /** Has each leader compare the store with its metadata. Returns undefined if no broker has a store. */
 export async function scrubStore(

@@ -26,7 +26,6 @@ export function planTiered(world: World): TieredPlan {
     'metadata.log.max.record.bytes.between.snapshots': '20971520',
     'log.dirs': world.traits.configs['log.dirs'],
     'log.retention.check.interval.ms': '300',
-    'odradek.tiered.unknown.topic.delay.ms': '0',
     'odradek.tiered.storage': '/store',
     'remote.log.manager.task.interval.ms': '300',
     'rlmm.config.remote.log.metadata.topic.num.partitions': '1',

@@ -45,6 +45,7 @@ export async function runTiered(world: World, minutes: number): Promise<History>
     await incident({ world, random, plan, admin, checker })
   await finished(world, 'last writes', clients.stop())
   await until(world, 'transactions', () => findOpenTransactions(world))
+  await finished(world, 'purge', purgeUnknownTopics(world))
   await until(world, 'tiering', () => findUnsettled(world, checker))
   if (world.violation === undefined) await finished(world, 'verification', clients.verify())
   return clients.history
@@ -65,6 +66,13 @@ async function incident(stage: Omit<Scene, 'leader' | 'follower'>): Promise<void
   for (const node of world.nodes) node.boot()
   await world.run(random.below(500))
   await recover(world)
+}
+
+/** Brokers that were down during the deletion of a topic leave its objects to the operator. */
+async function purgeUnknownTopics(world: World): Promise<void> {
+  const ask = (topicId?: string) => world.nodes[0]!.components?.broker?.tiering?.ask({ kind: 'purge', topicId })
+  for (let unknown = (await ask())?.unknown; unknown?.length !== 0; await world.sleep(100))
+    unknown = (await ask(unknown?.[0]?.topicId))?.unknown
 }
 
 async function recover(world: World): Promise<void> {

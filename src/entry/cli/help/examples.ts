@@ -75,6 +75,7 @@ export const EXAMPLES: readonly string[] = [
   'storage accept-loss --data-dir data --topic orders --partition 0',
   'storage resume-cleaning orders',
   'storage take-over -b kafka:9092',
+  'storage purge -b kafka:9092',
   'storage give-up events --partition 0',
   'scrub -b kafka:9092',
   'dump-log --records data/orders-0',

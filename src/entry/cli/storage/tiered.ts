@@ -1,4 +1,7 @@
 import type { Argv } from 'yargs'
+import type { UnknownTopic } from '../../../../protocol/store-observations.ts'
+import { byteSize } from '../../../base/byte-size.ts'
+import { pause } from '../../../base/time.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { askStore, scrubStore } from '../../../tools/client/tiering.ts'
 import { type ArgumentsOf, command } from '../common/command.ts'
@@ -9,6 +12,8 @@ import { withClient } from '../common/with-client.ts'
 import { hasTieredPartitions, keeperOf, lossesIn, lossLine, storeProgress } from '../scrub/store-report.ts'
 
 const NO_STORE = 'No broker of this cluster has tiered storage, or they run another Kafka or an older release.'
+
+const PURGE_POLL_MS = 100
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`)
 
@@ -30,6 +35,17 @@ export const tieredCommands = [
     (args) => withClient(args.bootstrapServer, takeOver),
   ),
   command(
+    'purge',
+    'list the topics that only tiered storage still has, or delete one of them',
+    (yargs) =>
+      yargs.options(bootstrapServer).option('topic-id', {
+        type: 'string',
+        requiresArg: true,
+        describe: 'delete the objects of this topic for good; without it, nothing changes',
+      }),
+    (args) => withClient(args.bootstrapServer, (client) => purge(client, args.topicId)),
+  ),
+  command(
     'give-up [topic]',
     'give up the records of a topic that tiered storage has lost or damaged',
     lossOptions,
@@ -44,6 +60,33 @@ async function takeOver(client: Client): Promise<void> {
     if (!answer) continue
     if (answer.failure !== undefined) throw new CommandError(`${answer.name} is not taken over: ${answer.failure}.`)
     return print(`This cluster now owns ${answer.name}.`)
+  }
+  throw new CommandError(NO_STORE)
+}
+
+async function purge(client: Client, topicId: string | undefined): Promise<void> {
+  const { name, unknown } = await askToPurge(client, topicId)
+  if (topicId === undefined) {
+    if (unknown.length === 0) print(`${name} has no topic that this cluster has forgotten.`)
+    for (const { topic, topicId: id, bytes } of unknown)
+      print(`${topic} has ${byteSize(bytes)} in ${name}. To delete them for good: ${client.commands.purgeStored(id)}`)
+    return
+  }
+  const isWanted = (one: UnknownTopic) => one.topicId === topicId
+  const purged = unknown.find(isWanted)
+  if (purged === undefined)
+    throw new CommandError(`${name} has no forgotten topic with the id ${topicId}: leave out --topic-id to list them.`)
+  while ((await askToPurge(client, topicId)).unknown.some(isWanted)) await pause(client.system.timers, PURGE_POLL_MS)
+  print(`Deleted ${byteSize(purged.bytes)} of ${purged.topic} from ${name}.`)
+}
+
+/** Prefers the broker with the lowest id, which has all listed segments in memory anyway. */
+async function askToPurge(client: Client, topicId: string | undefined) {
+  await client.topics([])
+  for (const nodeId of [...client.brokers.keys()].sort((one, other) => one - other)) {
+    const answer = await askStore(client, nodeId, { kind: 'purge', topicId })
+    if (answer?.failure !== undefined) throw new CommandError(`${answer.name} is not purged: ${answer.failure}.`)
+    if (answer?.unknown) return { name: answer.name, unknown: answer.unknown }
   }
   throw new CommandError(NO_STORE)
 }

@@ -98,16 +98,4 @@ export const tieredBrokerCases: Cases = {
     }),
     cluster: { ...TWO_BROKERS, config },
   },
-  // A broker that restarts has not seen that the topic was deleted.
-  'odradek.tiered.unknown.topic.delay.ms': tiered('100', TIERED, [3, 0], async (p) => {
-    const { c } = p
-    await isUploaded(p)
-    c.world.bucket.faults = () => ({ failure: 'unavailable' })
-    await c.ask(1, API_KEY.DELETE_TOPICS, { topicNames: [p.name], timeoutMs: 5000 }, { version: 5 })
-    await c.stop(1)
-    c.world.bucket.faults = () => undefined
-    await c.boot(1)
-    await p.within(15_000, () => uploads(p) === 0)
-    return uploads(p)
-  }),
 }
