@@ -23,6 +23,11 @@ const WARM_UPS = inert('no warm-up tasks are assigned, as in Apache Kafka 4.4')
 const REMOTE_STORAGE = inert('tiered storage is built in, with fixed limits and the inter-broker listener')
 const METRICS = inert('metrics are served at odradek.admin.listener')
 const PLUGINS = inert('Java classes are not loaded')
+/** `restrictions.ts` judges these. */
+const RESTRICTS = {
+  inert: true,
+  doc: 'Java classes are not loaded, so another value than the default stops the start of a node that would use it.',
+} as const
 const OTHERS = inert('Odradek does not use it')
 
 const isAssertionAlgorithm = (name: string) =>
@@ -39,11 +44,11 @@ export function acceptedKeys(): ConfigTable {
     'background.threads': int({ default: 10, min: 1, update: 'cluster-wide', ...THREADS }),
     'num.io.threads': int({ default: 8, min: 1, update: 'cluster-wide', ...THREADS }),
 
-    'ssl.engine.factory.class': className({ default: null, update: 'per-broker', ...TLS }),
+    'ssl.engine.factory.class': className({ default: null, update: 'per-broker', ...RESTRICTS }),
     'ssl.keymanager.algorithm': string({ default: 'SunX509', update: 'per-broker', ...TLS }),
     'ssl.provider': string({ default: null, update: 'per-broker', ...TLS }),
     'ssl.secure.random.implementation': string({ default: null, update: 'per-broker', ...TLS }),
-    'ssl.trustmanager.algorithm': string({ default: 'PKIX', update: 'per-broker', ...TLS }),
+    'ssl.trustmanager.algorithm': string({ default: 'PKIX', update: 'per-broker', ...RESTRICTS }),
 
     'sasl.client.callback.handler.class': className({ default: null, ...LOGINS }),
     'sasl.kerberos.kinit.cmd': string({ default: '/usr/bin/kinit', update: 'per-broker', ...LOGINS }),
@@ -79,7 +84,7 @@ export function acceptedKeys(): ConfigTable {
     }),
     'sasl.oauthbearer.jwt.validator.class': className({
       default: 'org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator',
-      ...LOGINS,
+      ...RESTRICTS,
     }),
     'sasl.oauthbearer.scope.claim.name': string({ default: 'scope', ...LOGINS }),
 
@@ -191,8 +196,8 @@ export function acceptedKeys(): ConfigTable {
     'metrics.recording.level': string({ default: 'INFO', ...METRICS }),
     'metrics.sample.window.ms': long({ default: 30000, min: 1, ...METRICS }),
 
-    'alter.config.policy.class.name': className({ default: null, ...PLUGINS }),
-    'create.topic.policy.class.name': className({ default: null, ...PLUGINS }),
+    'alter.config.policy.class.name': className({ default: null, ...RESTRICTS }),
+    'create.topic.policy.class.name': className({ default: null, ...RESTRICTS }),
     'security.providers': string({ default: null, ...PLUGINS }),
 
     'broker.id': int({ default: -1, doc: 'Former name of node.id, whose value it has.' }),

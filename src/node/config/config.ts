@@ -40,10 +40,10 @@ import { ConfigError, type ConfigSources, mergeSources } from './config-sources.
 import { consoleConfig } from './console.ts'
 import { withDefaultsFor } from './defaults.ts'
 import { jaasFileIn } from './jaas-file.ts'
-import { revocationWarning } from './java-options.ts'
 import { applyKeyRules } from './key-rules.ts'
 import { PROFILES } from './profiles.ts'
 import { providedValues, providersConfig } from './providers.ts'
+import { ignoredRestrictions } from './restrictions.ts'
 import { settingWarnings } from './setting-warnings.ts'
 
 export { readPropertiesFile } from './config-files.ts'
@@ -200,7 +200,8 @@ export function resolveConfig(sources: {
   }
   // Combinations of settings are checked only if each value is valid. `parseConfig` replaces an invalid value with the
   // key's default, so the check could report a conflict with a value that the user never set.
-  if (errors.length === 0) errors.push(...invalidCombinations(values))
+  if (errors.length === 0)
+    errors.push(...invalidCombinations(values), ...ignoredRestrictions(values, settings, environment))
   if (errors.length > 0) throw new ConfigError(errors.join('\n'))
   const brokenRules = applyKeyRules(values, settings)
   const given = new Map([...settings].filter(([key]) => !unknown.includes(key) || accepted.includes(key)))
@@ -215,7 +216,6 @@ export function resolveConfig(sources: {
     ...settingWarnings(brokerConfig, settings, environment),
     ...brokenRules,
     jaasFile?.problem,
-    revocationWarning(environment),
     warningOfControls(values),
   ]
   return {

@@ -15,13 +15,12 @@ export const systemProperties = (javaOptions: string): Map<string, string> =>
 const VARIABLES = ['KAFKA_OPTS', 'KAFKA_JVM_PERFORMANCE_OPTS', 'JAVA_TOOL_OPTIONS']
 const REVOCATION = ['com.sun.net.ssl.checkRevocation', 'com.sun.security.enableCRLDP']
 
-/** With these options Apache Kafka refuses revoked certificates, so a move from it would admit them again. */
-export function revocationWarning(environment: Readonly<Record<string, string | undefined>>): string | undefined {
+/** Names the option, if any, with which Apache Kafka would refuse revoked certificates. */
+export function revocationOption(environment: Readonly<Record<string, string | undefined>>): string | undefined {
   for (const variable of VARIABLES) {
     const properties = systemProperties(environment[variable] ?? '')
     const option = REVOCATION.find((name) => properties.get(name)?.toLowerCase() === 'true')
-    if (option !== undefined)
-      return `-D${option} in ${variable} has no effect here: revoked certificates are accepted. Deny their principals with ACLs, or replace the CA`
+    if (option !== undefined) return `-D${option} in ${variable}`
   }
   return undefined
 }

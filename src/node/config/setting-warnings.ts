@@ -97,7 +97,7 @@ const hasIssuerTrustStore = (name: string, value: string): boolean =>
 export const OTHER_BUILDER =
   "has no effect here, so the listener's clients may get other principals than your ACLs name. For certificates, use ssl.principal.mapping.rules"
 
-/** On a listener with SASL, such a setting ends the start. */
+/** With an authorizer, or on a listener with SASL, such a setting ends the start. */
 export const namesOtherBuilder = (name: string, value: string): boolean =>
   LISTENER_PREFIX.test(name) &&
   name.endsWith(`.${BUILDER}`) &&
@@ -154,9 +154,11 @@ function unknownKey(
  * max.connections.per.ip.overrides.
  */
 function hostNameWarnings(key: string, overrides: string): string[] {
-  const names = [...(parseOverrides(overrides)?.keys() ?? [])].filter((host) => !/:|^[\d.]+$/.test(host))
+  const names = [...(parseOverrides(overrides)?.keys() ?? [])].filter(isHostName)
   return names.map((host) => `${key}: the host name ${host} has no effect here; give its IP address`)
 }
+
+export const isHostName = (host: string): boolean => !/:|^[\d.]+$/.test(host)
 
 const ownKey = (table: ConfigTable, name: string): ConfigKey | undefined =>
   Object.hasOwn(table, name) ? table[name] : undefined

@@ -40,10 +40,7 @@ t.test('a plug-in does not make the working keys of a listener seem without effe
   t.same(warningsOf(text), ['these settings have no effect here: metric.reporters, example.key'])
 })
 
-t.test("Java's options for revocation lists and for the CA of a token issuer get a warning", async (t) => {
-  const option = '-Dcom.sun.net.ssl.checkRevocation'
-  t.match(warningsOf('', { KAFKA_OPTS: `-Xmx1g ${option}=true` }), [/revoked certificates are accepted/])
-  t.same(warningsOf('', { KAFKA_OPTS: `${option}=false` }), [])
+t.test("Java's option for the CA of a token issuer gets a warning", async (t) => {
   const jaas =
     'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required ssl.truststore.location="ca";'
   t.match(warningsOf(`listener.name.x.oauthbearer.sasl.jaas.config=${jaas}`), [/NODE_EXTRA_CA_CERTS/])

@@ -40,7 +40,7 @@ interface Choice {
  * Chooses the container's default data directory. A user coming from another Kafka image may still mount a volume at
  * that image's data path. That volume is used, unless Odradek's own directory (`own`) already has data.
  *
- * @throws ConfigError if the volume has data, but this container's user may not write to it
+ * @throws ConfigError if this container's user may not write to that volume
  */
 export function defaultDataDir(own: string, files: ContainerFiles): Choice {
   const mounted = OTHER_VOLUMES.filter(([mountPoint]) => files.isMountPoint(mountPoint))
@@ -79,8 +79,10 @@ function inVolume([mountPoint, dataDir]: Volume, own: string, files: ContainerFi
       `${dataDir} ${isInUse(dataDir, files) ? 'has' : 'may have'} data, but ${problem}. Mount it writable, and ${remedy} ` +
         "or run the container as the volume's owner (for Bitnami, user: 1001:root).",
     )
-  const warning = `the data is kept in ${own}, since ${problem}: ${remedy}, or use a new named volume`
-  return { dataDir: own, warnings: [warning, ...unusedData] }
+  throw new ConfigError(
+    `The data would not outlast this container, since ${problem}: ${remedy}, or use a new named volume. ` +
+      `If that volume is not meant for the data, set KAFKA_LOG_DIRS=${own}.`,
+  )
 }
 
 /**

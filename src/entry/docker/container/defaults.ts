@@ -14,7 +14,7 @@ import { defaultDataDir, hasData, refuseZooKeeperData } from './data.ts'
 import { imageVolume, isStartedByScript } from './environment.ts'
 import { type ContainerFiles, containerFiles } from './files.ts'
 import { type DerivedListeners, derivedListeners } from './listeners.ts'
-import { cleanVariables, entriesOf, type Setting, variableWarnings } from './variables.ts'
+import { cleanVariables, entriesOf, refuseSharedZooKeeper, type Setting, variableWarnings } from './variables.ts'
 
 /**
  * The address that a listener advertises by default in the Docker image. Port 0 stands for the port that the listener
@@ -57,6 +57,7 @@ export function withContainerDefaults<T extends StartOptions>(
   const environment = cleanVariables(given.environment ?? {})
   const mounted = MOUNTED_CONFIGS.find(files.exists)
   const options = withFallbacks({ ...given, environment }, mounted === undefined ? {} : readPropertiesFile(mounted))
+  if (!isCluster) refuseSharedZooKeeper(settingsOf(options))
   const warned = { ...options, warnings: variableWarnings(environment, settingsOf(options)) }
   const bound = withListeners(withDataDir(warned, container), isCluster)
   const profiled = withProfile(withCredentials(bound, files), files)

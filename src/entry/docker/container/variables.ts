@@ -1,7 +1,8 @@
 // Other Kafka Docker images have some environment variables that do not map directly to a config key. This file handles
 // those variables.
 import { isLoopback } from '../../../base/loopback.ts'
-import { keyOfVariable } from '../../../node/config/config-sources.ts'
+import { ConfigError, keyOfVariable } from '../../../node/config/config-sources.ts'
+import { factorsFor } from '../../../node/config/internal-replicas.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 /**
@@ -46,13 +47,37 @@ function cleanValue(key: string | undefined, value: string): string | undefined 
 const isServiceLink = (name: string, environment: Environment): boolean =>
   `${name.replace(/_(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT(_\d.*)?)$/, '')}_SERVICE_HOST` in environment
 
+/** Returns the address of a ZooKeeper in another container, if nothing else says who the broker's cluster is. */
+function ignoredZooKeeper(setting: Setting): string | undefined {
+  const zooKeeper = setting('zookeeper.connect')
+  const hasQuorum = setting('controller.quorum.voters') || setting('controller.quorum.bootstrap.servers')
+  return zooKeeper && !isLoopback(zooKeeper.split(/[:/]/)[0]!) && !hasQuorum ? zooKeeper : undefined
+}
+
+const FACTOR_KEYS = ['default.replication.factor', ...Object.keys(factorsFor(1))]
+
+/** Each of the brokers that share a ZooKeeper would be a cluster of its own, and have only a part of the records. */
+export function refuseSharedZooKeeper(setting: Setting): void {
+  const zooKeeper = ignoredZooKeeper(setting)
+  if (zooKeeper === undefined) return
+  const key =
+    FACTOR_KEYS.find((factor) => Number(setting(factor)) > 1) ??
+    ['broker.id', 'node.id'].find((id) => /^[2-9]$/.test(setting(id)?.trim() ?? ''))
+  if (key !== undefined)
+    throw new ConfigError(
+      `${key}=${setting(key)} suggests that other brokers share the ZooKeeper at ${zooKeeper}. Odradek does not use it, so each ` +
+        'would form a cluster of its own: run `odradek compose FILE` on the compose file to join them. ' +
+        'If this is the only broker, remove zookeeper.connect.',
+    )
+}
+
 /**
  * Returns a warning for each environment variable that asks for a feature that Odradek's Docker image does not have.
  */
 export function variableWarnings(environment: Environment, setting: Setting): string[] {
   const warnings: string[] = []
-  const zooKeeper = setting('zookeeper.connect')
-  if (zooKeeper && !isLoopback(zooKeeper.split(/[:/]/)[0]!) && !setting('controller.quorum.voters'))
+  const zooKeeper = ignoredZooKeeper(setting)
+  if (zooKeeper !== undefined)
     warnings.push(
       `Odradek does not use the ZooKeeper at ${zooKeeper}, so this broker forms a cluster of its own. ` +
         'To join several brokers, run `odradek compose FILE` on the compose file: it sets KAFKA_NODE_ID, ' +

@@ -118,11 +118,33 @@ t.test(
     t.same(dirs({ mounts: ['/bitnami'] }), ['/bitnami/kafka/data'])
     t.same(dirs({ mounts: ['/bitnami'] }, { KAFKA_LOG_DIRS: '/data' }), ['/data'])
     t.same(dirs({ mounts: ['/bitnami'], files: { [`${VOLUME}/meta.properties`]: KRAFT_META } }), [VOLUME])
-    const { values, warnings } = started({}, { mounts: ['/kafka'], isWritable: false })
-    t.same(values['log.dirs'], [VOLUME])
-    t.match(warnings, [/may not write to the volume at \/kafka/])
   },
 )
+
+t.test('an empty volume that is not writable stops the start, unless the data is meant to go elsewhere', async (t) => {
+  const volume = { mounts: ['/var/lib/kafka/data'], isWritable: false }
+  t.throws(() => started({}, volume), { message: /chown -R 1000:1000.*set KAFKA_LOG_DIRS=\/var\/lib\/odradek/ })
+  t.same(started({ KAFKA_LOG_DIRS: VOLUME }, volume).values['log.dirs'], [VOLUME])
+  t.same(started({}, { ...volume, isWritable: true }).values['log.dirs'], volume.mounts, 'after chown')
+})
+
+t.test('one of several brokers that share a ZooKeeper is refused, and a lone one starts', async (t) => {
+  const zooKeeper = { KAFKA_ZOOKEEPER_CONNECT: 'zk:2181' }
+  for (const sign of [
+    { KAFKA_BROKER_ID: '2' },
+    { KAFKA_CFG_BROKER_ID: '9' },
+    { KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '2' },
+    { KAFKA_DEFAULT_REPLICATION_FACTOR: '3' },
+  ]) {
+    t.throws(() => started({ ...zooKeeper, ...sign }), { message: /`odradek compose FILE`.*remove zookeeper\.connect/ })
+    t.same(started(sign).warnings, [])
+    t.same(started({ KAFKA_ZOOKEEPER_CONNECT: 'localhost:2181', ...sign }).warnings, [])
+  }
+  for (const KAFKA_BROKER_ID of ['-1', '0', '1', '29', '1001'])
+    t.match(started({ ...zooKeeper, KAFKA_BROKER_ID, KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '1' }).warnings, [
+      /its own/,
+    ])
+})
 
 t.test('the broker does not start empty beside a volume that has data but is not writable', async (t) => {
   const volume = { mounts: ['/bitnami/kafka'], isWritable: false }
