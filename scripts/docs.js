@@ -63,7 +63,7 @@ Kafka's too, except for the [deliberate differences](compatibility.md#deliberate
 
 - The column **Dynamic** says whether a key can be changed while brokers run. \`yes\`: for one broker or for the whole
   cluster. \`per broker\`: only for one broker at a time.
-- Without \`log.dirs\` and \`log.dir\` data is kept in a temporary directory.
+- Without \`log.dirs\` and \`log.dir\` a production node refuses to start, and any other keeps its data in a temporary directory.
 - Keys that Apache Kafka 4 removed, such as \`zookeeper.connect\`, are accepted without effect.
 
 ## Defaults in development

@@ -75,7 +75,8 @@ export class Application {
   scrape = () => textAt(`${this.cluster.metrics}/metrics`)
 
   async control(path, body) {
-    const init = body && { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
+    const headers = { authorization: `Bearer ${PASSWORD}`, ...(body && { 'content-type': 'application/json' }) }
+    const init = { headers, ...(body && { method: 'POST', body: JSON.stringify(body) }) }
     return JSON.parse((await textAt(`${this.cluster.controls}/${path}`, init)) || 'null')
   }
 

@@ -79,6 +79,7 @@ export class Cluster {
         'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
         'super.users': 'User:admin;User:ANONYMOUS',
       }),
+      ...(work.hasControls && { 'odradek.controls.token': PASSWORD }),
       ...work.config,
       ...event.config,
     }

@@ -7,11 +7,11 @@ import { PROFILE_KEY } from '../../node/config/profiles.ts'
 import { withContainerDefaults } from '../docker/container/defaults.ts'
 import { banner } from './banner.ts'
 import { ChildNodes, type ChildOrder, type ChildReport } from './child-nodes.ts'
-import { requireDataDir } from './lasting-data.ts'
 import { attend } from './narrator/attend.ts'
 import { announce, type ProcessOptions, runNode, serveHealthCheck } from './process.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
 import { nodeAddresses, reportReady } from './ready-line.ts'
+import { refuseTestSetUp } from './start-guards.ts'
 import { isWholeCluster, loadWhileServing, warnOfOtherTopics } from './start-topics.ts'
 
 const loggerOf = ({ logLevel, logFormat, config }: NodeSetup) =>
@@ -27,7 +27,7 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
   const inProduction = { ...options, file: { [PROFILE_KEY]: 'production', ...options.file } }
   const completed = withContainerDefaults(inProduction, false)
   const { first, others, unused } = machineNodes(completed, count)
-  requireDataDir(completed)
+  refuseTestSetUp(completed)
   const { clientDir, backup, formats } = options
   const logger = loggerOf(first)
   for (const warning of first.config.warnings) logger.warn(warning)

@@ -27,10 +27,10 @@ import { Cluster } from '../library/cluster.ts'
 import { NO_VOTERS } from '../library/cluster-setup.ts'
 import { banner, clusterBanner } from './banner.ts'
 import { halt, NO_ROOM } from './halt.ts'
-import { requireDataDir } from './lasting-data.ts'
 import { attend } from './narrator/attend.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
 import { type NodeAddresses, nodeAddresses, reportReady } from './ready-line.ts'
+import { refuseTestSetUp } from './start-guards.ts'
 import { isWholeCluster, loadWhileServing, refuseRemoteSeeds, warnOfOtherTopics } from './start-topics.ts'
 
 export interface ProcessOptions extends StartOptions, Pick<InitialData, 'backup' | 'formats'> {
@@ -70,7 +70,7 @@ const controlsLoggerOf = (
 export async function startProcess(options: ProcessOptions): Promise<void> {
   const end = new ProcessShutdown(options)
   const completed = withContainerDefaults(options, false)
-  requireDataDir(completed)
+  refuseTestSetUp(completed)
   const plain = setUp(completed)
   const hasOthers = !isWholeCluster(plain)
   const { backup, formats, owned } = options
@@ -196,7 +196,7 @@ async function stopOrHalt(nodes: readonly Node[], stop: () => Promise<void>, fai
 export async function startClusterProcess(options: ProcessOptions & ClusterLayout): Promise<void> {
   const end = new ProcessShutdown(options)
   allowFreeingBuffers()
-  requireDataDir(withContainerDefaults({ ...options, flags: { ...options.flags, ...NO_VOTERS } }, true))
+  refuseTestSetUp(withContainerDefaults({ ...options, flags: { ...options.flags, ...NO_VOTERS } }, true))
   const { cluster, data, config, logger, start, fail } = await prepareCluster(options)
   fitV8(memoryBytes(config[MEMORY_KEY]))
   const starting = start()

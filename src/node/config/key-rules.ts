@@ -1,5 +1,5 @@
 // Apache Kafka refuses to start if one of these rules between two keys is broken. Earlier releases of Odradek have
-// started all the same, so a broken rule is a warning.
+// started all the same, so a broken rule is a warning, unless it would let somebody in (`restrictions.ts`).
 import { MIB } from '../../base/byte-size.ts'
 import { parseConfig } from '../../base/config.ts'
 import { problemOfCordonedDirs, problemOfLocalRetention } from '../../metadata/broker-values.ts'

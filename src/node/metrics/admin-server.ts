@@ -78,7 +78,7 @@ async function otherTables({ hooks, config }: AdminOptions, hasControls: boolean
 export async function openAdmin(options: AdminOptions): Promise<HttpServer | undefined> {
   const { config, tls } = options
   if (config['odradek.admin.listener'] === null) return undefined
-  const [{ openHttpServer }, { monitoringTable }] = await Promise.all([
+  const [{ openHttpServer }, { monitoringTable, notRebound }] = await Promise.all([
     import('../../http/server.ts'),
     import('./routes.ts'),
   ])
@@ -87,9 +87,8 @@ export async function openAdmin(options: AdminOptions): Promise<HttpServer | und
   const open = async (key: 'odradek.admin.listener' | 'odradek.metrics.listener', hasControls: boolean) => {
     const at = parseHttpAddress(config[key] ?? '')
     if (at === undefined) return
-    servers.push(
-      await openHttpServer({ at, key, tls, tables: [metrics, ...(await otherTables(options, hasControls))] }),
-    )
+    const table = isLoopback(at.host) ? { ...metrics, guard: notRebound } : metrics
+    servers.push(await openHttpServer({ at, key, tls, tables: [table, ...(await otherTables(options, hasControls))] }))
   }
   const close = async () => {
     metrics.stop()

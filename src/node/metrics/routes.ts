@@ -1,7 +1,17 @@
-import { jsonReply, type RouteTable, statusOf, textReply } from '../../http/routes.ts'
+import { localHost } from '../../http/guards.ts'
+import { type Guard, jsonReply, type RouteTable, statusOf, textReply } from '../../http/routes.ts'
 import type { AdminOptions } from './admin-server.ts'
 import { Probes } from './probes.ts'
 import { Scraper } from './scraper.ts'
+
+/**
+ * Keeps the names of topics and groups from a web site that points its name at this machine. Browsers always send
+ * Accept-Language. Scrapers do not, and may reach a loopback port under any name, such as host.docker.internal.
+ */
+export const notRebound: Guard = (request) =>
+  request.headers['accept-language'] === undefined
+    ? undefined
+    : localHost('in a browser, the host in the URL must be localhost')(request)
 
 /** Returns the routes for Prometheus and for supervisors. */
 export function monitoringTable(options: AdminOptions): RouteTable & { stop(): void } {

@@ -53,3 +53,18 @@ t.test("Java's options for revocation stop a node with TLS, and no other", async
   }
   t.doesNotThrow(() => resolveConfig({ file: TLS, environment: { KAFKA_OPTS: `${option}=false` } }))
 })
+
+t.test('a contradiction is not settled by PLAINTEXT on a secured node', async (t) => {
+  const warningsOf = (file: Settings) => resolveConfig({ file: { 'controller.listener.names': 'C', ...file } }).warnings
+  const listeners = 'SASL_SSL://:9092,C://:9093'
+  const secured = { listeners, 'security.inter.broker.protocol': 'SASL_SSL' }
+  t.throws(() => warningsOf(secured), { message: /lacks C, which would be open to all/ })
+  t.same(warningsOf({ ...secured, 'listener.security.protocol.map': 'SASL_SSL:SASL_SSL,C:PLAINTEXT' }), [])
+  t.match(warningsOf({ ...secured, listeners: 'SASL_SSL://:9092,C://[::1]:9093' }), [/so PLAINTEXT is used/])
+  const plain = { listeners: 'PLAINTEXT://:9092,C://:9093' }
+  t.same(warningsOf(plain), [])
+  for (const more of [{}, { 'inter.broker.listener.name': 'PLAINTEXT' }])
+    t.throws(() => warningsOf({ ...plain, ...more, 'security.inter.broker.protocol': 'SSL' }), {
+      message: /would replicate over PLAINTEXT without it/,
+    })
+})

@@ -1,0 +1,54 @@
+import { get } from 'node:http'
+import t from 'tap'
+import { startCluster } from '../../../src/index.ts'
+import { run, startBrokerProcess } from '../../node/broker-process.ts'
+
+const PRODUCTION = ['--port', '0', '--profile', 'production']
+
+t.test('a production node without a data directory is refused', async (t) => {
+  const quorum = [
+    'controller.quorum.voters=1@127.0.0.1:0',
+    'controller.listener.names=CONTROLLER',
+    'listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0',
+  ].flatMap((setting) => ['-c', setting])
+  for (const flags of [PRODUCTION, [...PRODUCTION, '--brokers', '3'], quorum, [...quorum, '--processes', '2']])
+    t.match(await run(['start', ...flags]), { code: 1, stderr: /^odradek: .*lost at exit.*--data-dir[^\n]*\n$/ })
+})
+
+t.test('run keeps its temporary directory in production', async (t) => {
+  t.match(await run(['run', ...PRODUCTION, '--', process.execPath, '-p', '6 * 7']), { code: 0, stdout: /42/ })
+})
+
+t.test('a test keeps its temporary directory in production, and its two brokers need no factor', async (t) => {
+  await using cluster = await startCluster({ brokers: 2, profile: 'production', topics: { t: { seed: ['a'] } } })
+  const read = await run(['consume', 't', '-G', 'g', '--from-beginning', '--exit', '-b', cluster.bootstrapServers])
+  t.match(read, { code: 0, stdout: 'a\n' })
+})
+
+t.test('controls need a token where they would bypass ACLs, or the logins of a production node', async (t) => {
+  const acls = ['-c', 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer']
+  const logins = ['--sasl', 'plain=ann:secret']
+  for (const flags of [acls, [...acls, '--brokers', '2'], [...logins, '--profile', 'production', '-d', t.testdir()]])
+    t.match(await run(['start', '--port', '0', '--controls', '0', ...flags]), {
+      code: 1,
+      stderr: /set odradek.controls.token/,
+    })
+  for (const flags of [
+    [...acls, '-c', 'odradek.controls.token=secret'],
+    [...acls, '-c', 'super.users=User:ANONYMOUS'],
+    logins,
+  ])
+    await (await startBrokerProcess({ args: ['--controls', '0', ...flags] })).program.kill()
+  t.match(await run(['run', '--port', '0', '--controls', '0', ...acls, '--', process.execPath, '-p', '1']), { code: 0 })
+})
+
+t.test('the metrics on loopback are refused to a web page under another name, and to no scraper', async (t) => {
+  const { program } = await startBrokerProcess({ args: ['--metrics', '0'] })
+  const url = /^metrics: (\S+)/m.exec(program.stdout)![1]!
+  const statusOf = (headers: Record<string, string>) =>
+    new Promise((resolve) => get(url, { headers, agent: false }, (answer) => resolve(answer.resume().statusCode)))
+  const browser = { 'accept-language': 'en' }
+  t.equal(await statusOf({ ...browser, host: 'rebound.example' }), 403)
+  t.same([await statusOf(browser), await statusOf({ host: 'host.docker.internal' })], [200, 200])
+  await program.kill()
+})
