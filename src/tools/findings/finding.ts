@@ -80,7 +80,7 @@ export interface PublicFinding {
   readonly nodeId?: number
   readonly topic?: string
   readonly partition?: number
-  /** The offset at which a group without a commit is stuck, if that is certain. */
+  /** The commit of a stuck group, or else where it has begun to read. Its consumer may fail at another record. */
   readonly offset?: number
   readonly groupId?: string
   readonly clientId?: string

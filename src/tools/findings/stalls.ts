@@ -123,5 +123,13 @@ export function movesElsewhere(
   )
 }
 
-export const skipCommand = ({ client }: Survey, stall: Omit<Stall, 'forMs' | 'end'>): string =>
-  client.commands.skipRecord(stall.groupId, stall, stall.isFetched ? stall.offset : undefined)
+export const skipCommand = ({ client }: Survey, at: GroupOffset): string =>
+  client.commands.skipRecord(at.groupId, at, at.offset)
+
+/**
+ * No broker knows at which record a consumer fails. librdkafka commits a record when it hands it out, and kafkajs may
+ * exit many records after its commit.
+ */
+export const skipAdvice = (survey: Survey, at: GroupOffset): string =>
+  'If the log names a record before the commit, a restart gets past it. If it names a later one, skip with that offset plus 1. ' +
+  `To skip offset ${at.offset}, stop the consumers and run: ${skipCommand(survey, at)}`

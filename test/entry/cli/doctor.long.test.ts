@@ -52,5 +52,5 @@ t.test('doctor shows a user only what the ACLs allow, and says what it could not
     '- The history of clients and groups could not be checked. The ACLs do not allow this user',
   )
   const watched = await doctor(at, '--watch', '10ms')
-  t.match(watched, { code: 2, stdout: /billing is stuck at offset 1/ }, '--watch needs no history')
+  t.match(watched, { code: 2, stdout: /billing is stuck at or near offset 1/ }, '--watch needs no history')
 })

@@ -143,7 +143,10 @@ t.test('a group that keeps failing at a record is reported as stuck, until it ge
   await broker.clock.advance('5m', KEEP_SESSIONS)
   t.same(await kindsOf(broker), [])
   await broker.clock.advance('7m', KEEP_SESSIONS)
-  t.match(await onlyFinding(t, broker), { kind: 'group-stuck', summary: /billing is stuck at offset 1 of orders-0\./ })
+  t.match(await onlyFinding(t, broker), {
+    kind: 'group-stuck',
+    summary: /billing is stuck at or near offset 1 of orders-0\./,
+  })
   t.same(await broker.findings({ ignore: ['group-stuck'] }), [])
   t.match(await broker.findings({ ignore: ['idle-members'] }), [{ kind: 'group-stuck' }])
   await t.rejects(broker.findings({ ignored: [] } as never), {

@@ -280,7 +280,7 @@ for (const profile of ['development', 'production'] as const)
     const { advice } = await onlyFinding(t, broker)
     t.match(advice, /^The group commits in other partitions.*shows the record\.$/)
     await broker.clock.advance('6m', KEEP_SESSIONS)
-    t.match(await onlyFinding(t, broker), { advice: /To skip it.*reset-offsets/ })
+    t.match(await onlyFinding(t, broker), { advice: /To skip offset.*reset-offsets/ })
   })
 
 for (const [profile, config, kinds] of [

@@ -168,7 +168,7 @@ t.test('a group without any commit is stuck only while its fetches do not advanc
   await consume(t, kafka, 'orders', { autoCommit: false, eachMessage: async () => void (await until(() => isMended)) })
   await fetched(broker)
   await broker.clock.advance('15m', KEEP_SESSIONS)
-  t.match(await onlyFinding(t, broker), { summary: 'Group billing is stuck at offset 0 of orders-0.' })
+  t.match(await onlyFinding(t, broker), { summary: 'Group billing is stuck at or near offset 0 of orders-0.' })
   isMended = true
   await until(async () => (await kindsOf(broker)).length === 0)
   await staysHealthy(t, broker)
@@ -195,7 +195,10 @@ t.test('the position of a group without a commit is not that of another with its
   await until(() => write().then(() => handled))
   await broker.waitForNoLag('audit')
   await broker.clock.advance('15m', KEEP_SESSIONS)
-  t.match(await onlyFinding(t, broker), { summary: 'Group billing is stuck at offset 0 of orders-1.', offset: 0 })
+  t.match(await onlyFinding(t, broker), {
+    summary: 'Group billing is stuck at or near offset 0 of orders-1.',
+    offset: 0,
+  })
 })
 
 t.test('no skip is offered if a group without a commit may have fetched ahead of its handler', async (t) => {

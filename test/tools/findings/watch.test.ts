@@ -20,7 +20,7 @@ t.test('a group whose committed offset has advanced between two health checks is
   await commit('1')
   const watch = { earlier: await Survey.take(client), forMs: 60_000 }
   await watch.earlier.offsets()
-  t.match(await stuckGroups(await Survey.take(client), watch), [{ summary: /billing is stuck at offset 1 / }])
+  t.match(await stuckGroups(await Survey.take(client), watch), [{ summary: /billing is stuck at or near offset 1 / }])
   await commit('2')
   t.strictSame(await stuckGroups(await Survey.take(client), watch), [])
 })

@@ -9,7 +9,7 @@ import type { Departure, Uncommitted } from '../chronicle.ts'
 import type { Finding } from '../finding.ts'
 import type { GroupOffset } from '../groups.ts'
 import { adviceOnDropouts, handlerLimitOf, libraryOf } from '../setting-for.ts'
-import { MAX_READ, RESTART_MS, readerOf, skipCommand } from '../stalls.ts'
+import { MAX_READ, RESTART_MS, readerOf, skipAdvice } from '../stalls.ts'
 import type { Span, Survey } from '../survey.ts'
 import { clientSubject, contentsText, count, duration, listed } from '../words.ts'
 import { repeatedFetches } from './repeated-fetches.ts'
@@ -50,7 +50,7 @@ export interface FailingConsumers {
 /** Judges consumers by repeats, without waiting for minutes to pass, if odradek.findings.repeats.enable asks for that. */
 export async function failingConsumers(survey: Survey): Promise<FailingConsumers> {
   if (!survey.judgesRepeats) return { findings: [], undecided: [] }
-  const findings = repeatedFetches(survey)
+  const findings = await repeatedFetches(survey)
   const undecided: Finding[] = []
   const all = await attemptsOf(survey)
   all.sort((one, other) => other.codecs.length - one.codecs.length)
@@ -219,14 +219,14 @@ function findingOfLoop(survey: Survey, one: Attempts): Finding {
     summary: `Group ${groupId} keeps coming back to ${placeText(one)}.`,
     evidence: [`Its consumer ${loopText(one)}.`, quote.line],
     quote,
-    advice: `The consumer fails at this record, or at a later one before it commits${standsStill ? '' : ', or it has paused the partition'}: see its log.`,
+    advice: `The consumer fails at or near this offset${standsStill ? '' : ', or it has paused the partition'}: see its log.`,
     command: standsStill
-      ? `To skip the record, stop the consumers and run: ${skipCommand(survey, { ...one, offset: record.offset, isFetched: true })}`
+      ? skipAdvice(survey, { ...one, offset: record.offset })
       : `"${survey.client.commands.showRecord(one, record.offset)}" shows the record.`,
     groupId,
     topic,
     partition,
-    ...(!isCommitted && { offset: record.offset }),
+    offset: isCommitted ? one.offset : record.offset,
   }
 }
 
@@ -262,6 +262,7 @@ function findingOfCommits(one: Attempts): Finding {
     groupId,
     topic,
     partition,
+    offset,
   }
 }
 
@@ -278,7 +279,7 @@ function doubtOfLoop(survey: Survey, one: Attempts): Finding {
     survey,
     one,
     `Group ${one.groupId} ${loopText(one)}.`,
-    `Either its consumer fails at this record or a later one, or it is restarted before it commits${limit ? `, or it exceeds ${limit}` : ''}: see its log.`,
+    `Either its consumer fails at or near this offset, or it is restarted before it commits${limit ? `, or it exceeds ${limit}` : ''}: see its log.`,
   )
 }
 
@@ -289,7 +290,7 @@ function doubtOfEnd(survey: Survey, one: Attempts): Finding {
     one,
     `The last member of group ${one.groupId} ${how === 'expelled' ? 'was removed' : 'left'} ${duration(survey.nowMs - atMs)} ago ` +
       `without committing ${placeText(one)}, which it had received${isLagGrowing(survey, one) ? ', and the lag grows' : ''}.`,
-    'Either the consumer has failed at this record, or it was stopped: see its log.' +
+    'Either the consumer has failed at or near this offset, or it was stopped: see its log.' +
       (isShort ? ' If it has handled the record, it must commit the offset plus 1.' : ''),
   )
 }

@@ -11,13 +11,19 @@ import { clientSubject, count } from '../words.ts'
 const MIN_REPEATS = 100
 
 /** Finds members that fetch one offset again and again, without ever leaving their group. */
-export function repeatedFetches(survey: Survey): Finding[] {
+export async function repeatedFetches(survey: Survey): Promise<Finding[]> {
   const loops = [...survey.chronicle.readings.values()].flatMap((readings) =>
     readings.filter((one) => isLoop(survey, one)),
   )
+  const commits = loops.length === 0 ? [] : await survey.offsets()
   return Array.from(
     groupBy(loops, ({ groupIds }) => groupIds[0]!),
-    ([groupId, [first]]) => findingOf(survey, groupId, first!),
+    ([groupId, [first]]) => {
+      const commit = commits.find(
+        (one) => one.groupId === groupId && one.offset >= 0 && partitionKey(one) === partitionKey(first!.began),
+      )
+      return { ...findingOf(survey, groupId, first!), offset: commit?.offset ?? first!.repeats!.offset }
+    },
   )
 }
 

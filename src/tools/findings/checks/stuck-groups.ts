@@ -15,7 +15,7 @@ import {
   readerOf,
   recordedStalls,
   type Stall,
-  skipCommand,
+  skipAdvice,
 } from '../stalls.ts'
 import type { Survey } from '../survey.ts'
 import { count, duration } from '../words.ts'
@@ -29,6 +29,9 @@ interface Watch {
   readonly earlier: Survey
   readonly forMs: number
 }
+
+/** `next` is the offset of the first record that waits. */
+type Stuck = Stall & { readonly lag: number; readonly next: number }
 
 /** Finds stuck groups: they have members and records left to read, but their committed offset does not advance. */
 export async function stuckGroups(survey: Survey, watch: Watch | undefined): Promise<Finding[]> {
@@ -51,12 +54,12 @@ export async function stuckGroups(survey: Survey, watch: Watch | undefined): Pro
     .map(([, stall]) => stall)
     .concat(uncommitted)
     .sort((one, other) => other.end - other.offset - (one.end - one.offset))
-  const stuck: (Stall & { readonly lag: number })[] = []
+  const stuck: Stuck[] = []
   for (const stall of survey.firstOf(longestFirst, MAX_READ, 'unchanged offset')) {
     const span = survey.spans.get(partitionKey(stall))
     const waiting =
       span && (await survey.attempt('Stuck groups', () => survey.firstRecords(span, stall.offset, stall.end)))
-    if (span && waiting?.length) stuck.push({ ...stall, lag: span.end - stall.offset })
+    if (span && waiting?.length) stuck.push({ ...stall, lag: span.end - stall.offset, next: waiting[0]!.offset })
   }
   return [...groupBy(stuck, ({ groupId }) => groupId).values()].map((ofGroup) => {
     const first = ofGroup[0]!
@@ -86,8 +89,8 @@ const watchedStalls = async ({ earlier, forMs }: Watch): Promise<Stall[]> =>
     .filter((one) => isReading(earlier, one))
     .map((one) => ({ ...one, forMs, end: earlier.spans.get(partitionKey(one))?.stable ?? 0 }))
 
-function findingOf(survey: Survey, stalls: readonly (Stall & { readonly lag: number })[], isMoving: boolean): Finding {
-  const { groupId, topic, partition, offset, isFetched, mayBeAhead } = stalls[0]!
+function findingOf(survey: Survey, stalls: readonly Stuck[], isMoving: boolean): Finding {
+  const { groupId, topic, partition, offset, next, mayBeAhead } = stalls[0]!
   const others = stalls.length > 1 ? `, and in ${count(stalls.length - 1, 'more partition')}` : ''
   const look = survey.client.commands.showRecord({ topic, partition }, offset)
   const offByOne = stalls.every((one) => one.lag === 1 && !one.isFetched)
@@ -97,7 +100,7 @@ function findingOf(survey: Survey, stalls: readonly (Stall & { readonly lag: num
     kind: 'group-stuck',
     key: [groupId],
     severity: 'error',
-    summary: `Group ${groupId} is stuck at ${mayBeAhead ? 'or before ' : ''}offset ${offset} of ${topic}-${partition}${others}.`,
+    summary: `Group ${groupId} is stuck at ${mayBeAhead ? 'or before' : 'or near'} offset ${offset} of ${topic}-${partition}${others}.`,
     evidence: stalls
       .slice(0, 3)
       .map(
@@ -106,10 +109,10 @@ function findingOf(survey: Survey, stalls: readonly (Stall & { readonly lag: num
       ),
     advice: mayBeAhead
       ? 'The consumer fails or hangs at this record or an earlier one: see its log.'
-      : `The consumer fails or hangs at this record, or no longer commits: see its log.${offByOne}`,
+      : `The consumer fails or hangs at or near this offset, or no longer commits: see its log.${offByOne}`,
     command: mayBeAhead
       ? undefined
-      : `"${look}" shows the record. To skip it, stop the consumers and run: ${skipCommand(survey, stalls[0]!)}`,
+      : `"${look}" shows the record there. ${skipAdvice(survey, { ...stalls[0]!, offset: next })}`,
     ...(isMoving && {
       advice:
         'The group commits in other partitions. Either a consumer fails or hangs here, or it is still busy with those: see its log.',
@@ -119,6 +122,6 @@ function findingOf(survey: Survey, stalls: readonly (Stall & { readonly lag: num
     groupId,
     topic,
     partition,
-    ...(isFetched && !mayBeAhead && { offset }),
+    ...(!mayBeAhead && { offset }),
   }
 }
