@@ -4,19 +4,22 @@ import { run, scenario } from '../lib/runner.js'
 import { anyKafka } from './any-kafka.js'
 import { DEADLINE_MS, openTab } from './browser.js'
 import { startProgram } from './program.js'
+import { seenScenarios } from './seen.js'
 import { Shop } from './shop.js'
 
 const node = await SharedNode.create({ 'transaction.state.log.num.partitions': 1 })
 await node.format('apache')
 await node.start('apache')
 const { bootstrap } = node
-const [{ url }, tab, shop] = await Promise.all([
+const [{ url }, tab, second, shop] = await Promise.all([
   startProgram('console', '--bootstrap-server', bootstrap, '--port', '0'),
+  openTab(),
   openTab(),
   Shop.open({ bootstrap }),
 ])
 
 anyKafka({ tab, shop, url, bootstrap })
+seenScenarios({ tab, second, shop, url })
 
 scenario('the other pages show what the protocol tells', async () => {
   const { page, rows, sees } = tab

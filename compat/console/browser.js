@@ -66,6 +66,24 @@ export async function openTab(options = {}) {
     },
     rows: (table) => page.getByRole('table', { name: table, exact: true }).locator('tbody tr'),
     sees: (text, within = page) => within.getByText(text).first().waitFor(),
+    /** Returns the label of each status indicator that the page shows in green, the color for a healthy state. */
+    greenMarks: () =>
+      page.evaluate(() => {
+        const probe = document.body.appendChild(document.createElement('i'))
+        probe.style.color = 'var(--good)'
+        const green = getComputedStyle(probe).color
+        probe.remove()
+        const isGreen = (mark) => getComputedStyle(mark, '::before').backgroundColor === green
+        return [...document.querySelectorAll('.status')].filter(isGreen).map((mark) => mark.textContent)
+      }),
+    confirm: () => page.locator('dialog button[type=submit]').click(),
+    /** Waits until the page has loaded a route anew, and has shown the answer. */
+    async refreshed(route) {
+      await (
+        await (await page.waitForRequest((request) => request.url().includes(`/api/${route}`))).response()
+      )?.finished()
+      await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve))))
+    },
     assertNoFaults: () => assert.deepEqual(faults.splice(0), []),
     /** Returns the accessibility violations that axe-core rates serious or critical. */
     async violations(rules) {

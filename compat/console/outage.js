@@ -11,21 +11,11 @@ const SHOWN_WITHIN_MS = 10_000
  * recovery.
  */
 export function outage({ tab, url }) {
-  const { page, button, rows, sees } = tab
+  const { page, button, rows, sees, greenMarks } = tab
   const stateLine = page.locator('.state-line')
   const shows = (text, within = stateLine) => within.getByText(text).first().waitFor({ timeout: SHOWN_WITHIN_MS })
   const fact = (name) => page.locator('.facts div', { hasText: name }).locator('dd')
   const control = async (path) => assert((await fetch(`${url}/api/controls/${path}`, { method: 'POST' })).ok)
-  /** Returns the label of each status indicator that the page shows in green, the color for a healthy state. */
-  const greenMarks = () =>
-    page.evaluate(() => {
-      const probe = document.body.appendChild(document.createElement('i'))
-      probe.style.color = 'var(--good)'
-      const green = getComputedStyle(probe).color
-      probe.remove()
-      const isGreen = (mark) => getComputedStyle(mark, '::before').backgroundColor === green
-      return [...document.querySelectorAll('.status')].filter(isGreen).map((mark) => mark.textContent)
-    })
   const everyPageShows = async (...texts) => {
     for (const [name, path, query] of PAGES) {
       await tab.open(url, path, query)
@@ -86,8 +76,14 @@ export function outage({ tab, url }) {
       await everyPageShows('Nodes 1 and 2 are down.', 'There is no active controller.')
 
       await tab.open(url, 'cluster')
+      // The rows of the page are older than the line at the top.
+      const json = await (await fetch(`${url}/api/cluster`)).json()
+      await page.route('**/api/cluster', (route) => route.fulfill({ json }))
       for (const id of [1, 2]) await button(`Start node ${id}`).click()
       await sees('All 3 brokers are up.', stateLine)
+      await sees('Down', rows('Nodes'))
+      assert.deepEqual(await greenMarks(), [])
+      await page.unrouteAll()
       await sees(/^0$/, fact('Under-replicated'))
       await tab.open(url, '')
       await sees(/^\d+$/, fact('Groups'))

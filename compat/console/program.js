@@ -22,6 +22,7 @@ export async function startProgram(...args) {
   const readyLength = said.length
   const printed = (name) => new RegExp(`^${name}: (\\S+)`, 'm').exec(said)?.[1]
   return {
+    pid: child.pid,
     url: printed('console'),
     bootstrap: printed('bootstrap'),
     controlsUrl: printed('controls')?.split(',')[0],

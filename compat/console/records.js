@@ -213,7 +213,7 @@ export function recordScenarios({ tab, shop, url, bootstrap, registryUrl }) {
     await sees('1 of 3 records were written')
     await examine('replay')
     await confirm()
-    await tab.isTold('Written to parcels: 2 records.')
+    await tab.isTold('Written to parcels: 3 records.')
     await page.unrouteAll()
     await open('topic', { name: 'failed-parcels', record: '0:4' })
     await button('Edit and produce').click()
@@ -243,6 +243,8 @@ export function recordScenarios({ tab, shop, url, bootstrap, registryUrl }) {
     await sees(/Parcel\.status: expected a symbol/)
     const typed = example.replace('"id": 0', '"id": 1')
     await named('value').fill(typed)
+    await page.keyboard.press('Escape')
+    await sees('Press Escape again to discard')
     await confirm()
     await tab.isTold('Written to parcels')
     const expected = [2, 0, 0, 0, ...long(Date.UTC(2026, 0, 31, 18, 30))]

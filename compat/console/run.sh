@@ -1,5 +1,5 @@
 #!/bin/bash
-# The console in headless Chromium, with axe-core. Needs `chromium` on the PATH, or its path in CHROMIUM.
+# The console in headless Chromium, with axe-core. Needs `chromium` on the PATH, or its path in CHROMIUM, and kcat.
 #   run.sh [PART OF A NAME ...]   the scenarios, against a cluster of three nodes
 #   run.sh apache                 topics, records, groups and transactions of Apache Kafka; needs a JDK and Maven
 #   run.sh screenshots FOLDER     saves each page in both themes and at the width of a phone

@@ -6,18 +6,21 @@ import { DEADLINE_MS, DESKTOP, openTab, PHONE } from './browser.js'
 import { chaos } from './chaos.js'
 import { flow } from './flow.js'
 import { formatScenarios } from './formats.js'
+import { formScenarios } from './forms.js'
 import { outage } from './outage.js'
 import { PAGES } from './pages.js'
 import { startCluster, startProgram } from './program.js'
+import { realClients } from './real-clients.js'
 import { recordScenarios } from './records.js'
 import { replication } from './replication.js'
+import { seenScenarios } from './seen.js'
 import { MARKUP, register, Shop } from './shop.js'
 import { sizes } from './sizes.js'
 import { usualSize } from './usual-size.js'
 
 const MAX_PAGE_BYTES = 300_000
 
-const [cluster, tab] = await Promise.all([startCluster(), openTab()])
+const [cluster, tab, second] = await Promise.all([startCluster(), openTab(), openTab()])
 const shop = await Shop.open(cluster)
 const { page, button, rows, sees } = tab
 const open = (path, query) => tab.open(cluster.url, path, query)
@@ -70,6 +73,9 @@ scenario('a notification goes after six seconds, and does not take the next one 
 anyKafka({ tab, shop, ...cluster })
 recordScenarios({ tab, shop, ...cluster })
 formatScenarios({ tab, shop, ...cluster })
+seenScenarios({ tab, second, shop, ...cluster })
+formScenarios({ tab, second, ...cluster })
+scenario('the second tab has no faults', () => second.close().then(second.assertNoFaults))
 
 scenario('schemas: an Avro record is decoded, and two versions stand side by side', async () => {
   await open('topic', { name: 'customers' })
@@ -266,6 +272,7 @@ scenario('cluster: a follower is stopped, the ISR shrinks, acks=all fails, and b
   tab.assertNoFaults()
 })
 
+realClients(tab)
 flow(tab)
 sizes(tab)
 usualSize(tab)

@@ -143,8 +143,11 @@ const unstoredMs = doc(
   'Age of the oldest record that tiered storage lacks; 0 if it has all. Null as remoteBytes is.',
 )
 
+const topicId = doc(text, 'A topic that is created again has another id.')
+
 export const TopicSummary = object({
   name: text,
+  id: topicId,
   isInternal: boolean,
   partitions: integer,
   replicationFactor: integer,
@@ -166,8 +169,12 @@ export const TopicUse = object({
 })
 export type TopicUse = TypeOf<typeof TopicUse>
 
+export const Emptied = object({ kept: doc(integer, 'Offsets at or after `ends`, which were not deleted.') })
+export type Emptied = TypeOf<typeof Emptied>
+
 export const Topic = object({
   name: text,
+  id: topicId,
   isInternal: boolean,
   minIsr: count,
   partitions: list(
@@ -267,14 +274,13 @@ const RECORD = {
   cells: doc(list(orNull(text)), 'In a search, the text of each field in `columns`, or null if the record lacks it.'),
 }
 
-export const ShownRecord = object(RECORD)
+export const ShownRecord = object(RECORD, {
+  alsoIn: doc(list(integer), 'With `latest`: the other partitions that have a live record with this key.'),
+})
 export type ShownRecord = TypeOf<typeof ShownRecord>
 
-export const Found = object({
-  records: list(ShownRecord),
-  columns: doc(list(text), 'The requested fields, in the order of the cells of each record.'),
+const STEP = {
   cursor: doc(orNull(text), 'Continues the search; null when all offsets were searched.'),
-  ends: doc(orNull(text), 'For `after`, to get only later records. Null in the answer to a cursor.'),
   searched: doc(integer, 'Offsets that this request has searched.'),
   remaining: integer,
   problems: doc(list(text), 'Partitions that were left out, with the reason.'),
@@ -283,6 +289,38 @@ export const Found = object({
     object({ count: integer, example: orNull(object({ partition: integer, offset: integer, reason: text })) }),
     'Records that may match, but could not be decoded.',
   ),
+}
+
+export const Matches = object({
+  ...STEP,
+  count: doc(integer, 'The matches of this request.'),
+  uncommitted: doc(integer, 'Those of them that are aborted or unstable.'),
+  lines: doc(text, 'The others as lines for `odradek produce --json`, if they were asked for.'),
+})
+export type Matches = TypeOf<typeof Matches>
+
+export const Latest = object({
+  id: doc(text, 'Continues the reading, and is the `latest` of a search when nothing remains.'),
+  read: doc(integer, 'Offsets that all requests have read.'),
+  remaining: integer,
+  keys: doc(integer, 'The live keys so far. A key counts once for each of its partitions.'),
+  keyless: doc(integer, 'Records without a key.'),
+  split: doc(integer, 'When nothing remains: the keys that are live in several partitions.'),
+})
+export type Latest = TypeOf<typeof Latest>
+
+export const Placement = object({
+  partition: doc(count, 'Where the record would go. Null if it has neither a partition nor a key.'),
+  holders: doc(list(integer), 'The partitions in which records with its key were found.'),
+  isComplete: doc(boolean, 'Whether the other partitions were searched to their start.'),
+})
+export type Placement = TypeOf<typeof Placement>
+
+export const Found = object({
+  ...STEP,
+  records: list(ShownRecord),
+  columns: doc(list(text), 'The requested fields, in the order of the cells of each record.'),
+  ends: doc(orNull(text), 'For `after`, to get only later records. Null in the answer to a cursor.'),
   fields: doc(
     list(object({ name: text, isFound: boolean })),
     'The fields that `where` has looked up in this request, and whether any record had them.',
@@ -315,6 +353,7 @@ export type Groups = TypeOf<typeof Groups>
 export const Group = object({
   ...GROUP,
   assignor: text,
+  commits: doc(text, 'A hash of all committed offsets.'),
   members: list(object({ id: text, clientId: text, host: text, partitions: list(object(PARTITION)) })),
   partitions: list(object({ ...PARTITION, committed: count, end: count, lag: count })),
 })
@@ -332,7 +371,7 @@ export const NextRecords = object({ records: list(NextRecord), unchecked })
 export type NextRecords = TypeOf<typeof NextRecords>
 
 export const Reset = object({
-  changes: list(object({ ...PARTITION, current: count, offset: integer })),
+  changes: list(object({ ...PARTITION, topicId, current: count, offset: integer })),
   notes: list(text),
 })
 export type Reset = TypeOf<typeof Reset>
@@ -341,6 +380,7 @@ export const Transaction = object({
   id: text,
   state: text,
   producerId: text,
+  start: doc(text, 'Tells this transaction from the other ones of its id.'),
   ageMs: integer,
   timeoutMs: integer,
   partitions: list(
@@ -462,6 +502,7 @@ export const Flow = object({
       clientIds: doc(list(text), 'Of the members. Without members, the last one that the journal names.'),
     }),
   ),
+  defaultIds: doc(list(text), "The members' client ids that all programs with one library have by default."),
   writes: list(object({ clientId: text, topic: text, total })),
   reads: list(
     object({

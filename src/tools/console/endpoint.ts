@@ -18,6 +18,8 @@ export interface Call {
    * instead, because they can be strings such as `..`, which a URL path cannot carry.
    */
   readonly topic: string
+  /** The id that the request expects this topic to have. `topicOf` checks it. */
+  readonly topicId?: string | undefined
   readonly registry: Registry | undefined
   readonly serdes: Serdes
   /** The brokers' clock, which a test can advance. */

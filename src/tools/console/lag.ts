@@ -28,12 +28,14 @@ export async function withLeaders(client: Client, partitions: readonly Committed
   return ledPartitions(found).filter((partition) => wanted.has(partitionKey(partition)))
 }
 
+export type GroupLag = Omit<Group, 'commits'>
+
 /** @param silent collects the leaders that have failed, so that further calls do not wait for them again */
 export async function withLag(
   client: Client,
   groups: readonly FoundGroup[],
   silent = new Map<number, Error>(),
-): Promise<Group[]> {
+): Promise<GroupLag[]> {
   const ofGroups = groups.map(partitionsOf)
   const led = await withLeaders(client, ofGroups.flat())
   const existing = new Set(led.map(partitionKey))

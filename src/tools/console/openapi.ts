@@ -33,6 +33,7 @@ const FAILURES = {
   401: 'The console has a login or a token, and the request lacks it.',
   403: 'The request comes from another site, the console is read-only, or the ACLs of the login forbid it.',
   404: 'There is no such topic, record, group or subject.',
+  409: 'The target is not what the request says that it was, and nothing was changed.',
   413: 'The body has too many bytes or too many JSON values, or the record is too large for the console.',
   429: 'The console has too many logins or bodies at a time, or too many wrong passwords came from this address.',
   501: 'The cluster cannot tell this.',

@@ -5,7 +5,7 @@ import { HttpError, jsonReply, type Reply } from '../../http/routes.ts'
 import { PeerError } from '../../net/peer.ts'
 import { ClientError } from '../client/client-error.ts'
 import { InternalTopicError } from '../client/internal-topics.ts'
-import { sentence } from './sentence.ts'
+import { capitalized, sentence } from './sentence.ts'
 
 /** Returns a JSON reply that browsers must not cache, since records may be confidential. */
 export const answer = async (json: unknown): Promise<Reply> => ({
@@ -43,18 +43,24 @@ function textOf(error: Error): string {
 export const failure = (error: Error, otherwise: number): Reply =>
   jsonReply({ error: textOf(error) }, statusOf(error, otherwise))
 
-/** Returns what a browser shows in place of the console, as after a refused login. */
-export function failurePage(error: Error): Reply {
-  const status = statusOf(error, 500)
-  const [text, again] =
-    status === 401 ? ['You are not logged in.', 'Log in'] : ['The console is not available.', 'Try again']
-  const reason = textOf(error)
-    .replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase())
-    .replace(/[&<>]/g, (sign) => `&#${sign.charCodeAt(0)};`)
+/** Returns what a browser shows in place of the console. */
+function plainPage(status: number, heading: string, text: string): Reply {
+  const escaped = text.replace(/[&<>]/g, (sign) => `&#${sign.charCodeAt(0)};`)
   const head = '<meta name="viewport" content="width=device-width"><meta name="color-scheme" content="light dark">'
+  const link = `<a href=".">${status === 401 || status === 200 ? 'Log in' : 'Try again'}</a>`
   return {
     status,
     type: 'text/html; charset=utf-8',
-    body: `<!doctype html><html lang="en">${head}<title>Odradek</title><main><h1>${text}</h1><p>${reason}</p><p><a href="">${again}</a></p></main></html>\n`,
+    headers: { 'cache-control': 'no-store' },
+    body: `<!doctype html><html lang="en">${head}<title>Odradek</title><main><h1>${heading}</h1><p>${escaped}</p><p>${link}</p></main></html>\n`,
   }
+}
+
+export const loggedOutPage = (): Reply =>
+  plainPage(200, 'You are logged out.', 'This browser has forgotten your password.')
+
+export function failurePage(error: Error): Reply {
+  const status = statusOf(error, 500)
+  const heading = status === 401 ? 'You are not logged in.' : 'The console is not available.'
+  return plainPage(status, heading, capitalized(textOf(error)))
 }

@@ -5,3 +5,10 @@
 export function sentence(message: string): string {
   return message.replace(/\.( \([A-Z_]+\))$/, '$1').replace(/[^.?!]$/, '$&.')
 }
+
+/**
+ * Capitalizes a message that starts with a plain word. A message that starts with something like `localhost:9092` is
+ * left unchanged.
+ */
+export const capitalized = (message: string): string =>
+  message.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase())

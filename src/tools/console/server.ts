@@ -19,7 +19,7 @@ import { fileRoutes } from './files.ts'
 import type { OpenConsole } from './open.ts'
 import { CONTROLS, consoleOpenApi } from './openapi.ts'
 import type { Registry } from './registry.ts'
-import { answer, failure, failurePage } from './replies.ts'
+import { answer, failure, failurePage, loggedOutPage } from './replies.ts'
 import type { NodeImages } from './rights.ts'
 import { ENDPOINTS } from './routes/index.ts'
 import { serdesOf } from './serdes.ts'
@@ -80,9 +80,9 @@ export async function openConsole(options: ConsoleOptions): Promise<OpenConsole>
     failure: (error) => failure(error, 500),
   }
   const logOut: RouteTable = {
-    routes: [{ method: 'GET', path: '/logout', run: () => answer({}) }],
+    routes: [{ method: 'GET', path: '/logout', run: loggedOutPage }],
     guard: logOutGuard,
-    failure: (error) => failure(error, 500),
+    failure: failurePage,
   }
   const pages: RouteTable = {
     routes: [
@@ -148,7 +148,9 @@ function routeOf(endpoint: ConsoleEndpoint, options: ConsoleOptions, access: Acc
       try {
         const registry = options.registry?.()
         const serdes = serdesOf(formats, registry?.lookup)
-        return await answer(await endpoint.run({ client, topic, registry, serdes, clock, controller }, input, path))
+        const topicId = input.topicId as string | undefined
+        const call = { client, topic, topicId, registry, serdes, clock, controller }
+        return await answer(await endpoint.run(call, input, path))
       } catch (error) {
         throw await withNearestTopic(client, error)
       }

@@ -240,7 +240,10 @@ t.test('a read-only console refuses every route that changes something', async (
     }
   }
   t.ok(Object.keys(paths).length > 30)
-  t.same(allowed, ['topics/a/search', 'topics/a/download'])
+  t.same(
+    allowed,
+    ['search', 'matches', 'latest', 'placement', 'download'].map((name) => `topics/a/${name}`),
+  )
 })
 
 for (const mechanisms of [

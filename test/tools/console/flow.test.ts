@@ -27,6 +27,7 @@ function flowWith(writes: Pairs, reads: Pairs, members: (groupId: string) => str
     writes: writes.map(([clientId, topic]) => ({ clientId, topic, total: 0 })),
     reads: reads.map(([id, topic]) => ({ by: 'group', id, topic, ...figures })),
     matching: { topics: 0, arrows: 0 },
+    defaultIds: [],
     unchecked: [],
   }
 }
@@ -43,6 +44,14 @@ t.test('a client is drawn inside its group, unless the group has others or the i
     'client kafkajs > topic out',
     'topic in > group g',
   ])
+})
+
+t.test('the writes under a default id are not those of a group whose member has that id too', async (t) => {
+  const flow = { ...flowWith([['rdkafka', 'out']], [['g', 'in']], () => ['rdkafka']), defaultIds: ['rdkafka'] }
+  t.same(
+    graphOf(flow).arrows.map(({ from, to }) => `${from} > ${to}`),
+    ['client rdkafka > topic out', 'topic in > group g'],
+  )
 })
 
 const labelsOf = (flow: Flow) => graphOf(flow).boxes.map(({ kind, label }) => `${kind} ${label}`)

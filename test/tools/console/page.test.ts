@@ -1,9 +1,10 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { CLIENT_SETTINGS } from '../../../src/tools/console/page/client-settings.ts'
-import { dateTime, duration, ranges, size } from '../../../src/tools/console/page/format.ts'
+import { dateTime, duration, parseTime, ranges, size } from '../../../src/tools/console/page/format.ts'
 import { type Block, blocksOf, indented, indentedText } from '../../../src/tools/console/page/parts/json.ts'
 import { rebalanceLines } from '../../../src/tools/console/page/rebalances.ts'
+import { withLineEndsOf } from '../../../src/tools/console/page/records/line-ends.ts'
 import { runsOf } from '../../../src/tools/console/page/schemas/fold.ts'
 import { sideBySide } from '../../../src/tools/console/page/schemas/side-by-side.ts'
 import { sentence } from '../../../src/tools/console/sentence.ts'
@@ -108,3 +109,23 @@ t.test(
     t.same(CLIENT_SETTINGS.kcat!({ ...cluster, usesTls: false, saslMechanism: null }), ['kcat -L -b a:1,b:2'])
   },
 )
+
+t.test('an edit of one line keeps the ends of all lines, and a new line gets the usual end', async (t) => {
+  const line = fc.record({ text: fc.constantFrom('a', 'b', 'c'), end: fc.constantFrom('\r\n', '\n', '\r') })
+  const property = fc.property(fc.array(line, { minLength: 1 }), fc.nat(), (lines, chosen) => {
+    const joined = (all: { text: string; end: string }[]) => all.map(({ text, end }) => text + end).join('')
+    const edited = joined(lines.map((one, at) => (at === chosen % lines.length ? { ...one, text: 'new' } : one)))
+    return withLineEndsOf(joined(lines), edited.replace(/\r\n?/g, '\n')) === edited
+  })
+  t.doesNotThrow(() => fc.assert(property))
+  t.equal(withLineEndsOf('a\r\nb\r\nc\nd', 'a\nnew\nb\nc\nd'), 'a\r\nnew\r\nb\r\nc\nd')
+  t.equal(withLineEndsOf('a\r\nb\r\nc\nd', 'a\nc\nd'), 'a\r\nc\nd')
+  t.equal(withLineEndsOf('a\nb', 'a\nb\nc'), 'a\nb\nc')
+})
+
+t.test('a time can be pasted as the console prints it', async (t) => {
+  const ms = Date.UTC(2026, 0, 31, 18, 30, 5, 250)
+  t.same([dateTime(ms), '2026-01-31T18:30:05.250Z', ' 2026-01-31 19:30:05.250+01:00'].map(parseTime), [ms, ms, ms])
+  t.match(dateTime(parseTime('07:15')!), / 07:15:00.000$/)
+  t.same(['', '7', '2026-02-30 10:00', '25:00', 'soon'].map(parseTime), Array(5).fill(undefined))
+})

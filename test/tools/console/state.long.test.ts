@@ -72,7 +72,7 @@ t.test(
     )
     await resetToEarliest(broker.bootstrapServers, 'app', 'orders')
     const { changes } = await get<Reset>('group/reset-preview?id=app&topic=orders&partition=1&to=shift&value=1')
-    t.strictSame(changes, [{ topic: 'orders', partition: 1, current: 0, offset: 1 }])
+    t.match(changes, [{ topic: 'orders', partition: 1, current: 0, offset: 1 }])
     await post('group/offsets', { id: 'app', offsets: changes })
     t.match(await get<Group>('group?id=app'), { partitions: [{ committed: 0 }, { committed: 1 }] })
     const { records } = await get<NextRecords>('group/next-records?id=app&topic=orders&partition=1')

@@ -1,15 +1,15 @@
 // Gathers who writes and reads which topic. The journal adds to what the protocol and the list of clients tell.
 
-import { CONSOLE_CLIENT_ID } from '../../../clients/identity.ts'
+import { CONSOLE_CLIENT_ID, isDefaultClientId } from '../../../clients/identity.ts'
 import type { Client, TopicMetadata } from '../../client/client.ts'
 import { isInternal } from '../../client/internal-topics.ts'
 import { seenClients } from '../../client/observations.ts'
 import { OFFSET_OF } from '../../client/offsets.ts'
 import { ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
-import type { Flow, Group } from '../answers.ts'
+import type { Flow } from '../answers.ts'
 import { byName } from '../endpoint.ts'
 import { allGroups, type FoundGroup } from '../groups.ts'
-import { partitionsOf, withLag } from '../lag.ts'
+import { type GroupLag, partitionsOf, withLag } from '../lag.ts'
 import { knownOffsets } from '../partitions.ts'
 import { sum } from '../sum.ts'
 import { lastWrites } from '../topic-use.ts'
@@ -94,6 +94,7 @@ export async function flowOf(client: Client, matches: (name: string) => boolean)
       members: isDescribed ? members.length : null,
       clientIds: clientIds.get(id)!,
     })),
+    defaultIds: [...new Set(shown.flatMap(({ groupId }) => clientIds.get(groupId)!))].filter(isDefaultClientId),
     writes: part.arrows.flatMap(({ role, id, topic, total }) =>
       role === 'writer' ? { clientId: id, topic, total } : [],
     ),
@@ -122,7 +123,7 @@ async function agesOf(client: Client, topics: readonly TopicMetadata[]) {
   return (topic: string) => (times.has(topic) ? nowMs - times.get(topic)! : undefined)
 }
 
-function readOf({ id, topic, total }: Count, group?: Group): Flow['reads'][number] {
+function readOf({ id, topic, total }: Count, group?: GroupLag): Flow['reads'][number] {
   const read = { topic, id, total, counts: 'received' } as const
   if (group === undefined) return { ...read, by: 'client', lag: null, isUncommitted: false, leastLag: null }
   const partitions = group.partitions.filter((one) => one.topic === topic)

@@ -5,9 +5,12 @@ import { forgetToken, takeToken, tokenHeader, urlOf } from './login.ts'
 import { restMs } from './rest.ts'
 
 const UNAUTHORIZED = 401
+const CONFLICT = 409
 const UNAVAILABLE = 503
 /** If reloading the data takes longer than this, the page marks the data that it shows as outdated. */
 const LATE_MS = 4000
+/** After a node has gone or returned, its replicas follow one by one. For so long, slow loads do not lengthen a pause. */
+const SETTLING_MS = 15_000
 
 export class ApiError extends Error {
   readonly status: number
@@ -22,6 +25,16 @@ export class ApiError extends Error {
    */
   get isOutage(): boolean {
     return this.status >= 502
+  }
+
+  /** True if the request may have had its effect all the same. */
+  get isInDoubt(): boolean {
+    return this.isOutage || /\((REQUEST_TIMED_OUT|NOT_ENOUGH_REPLICAS_AFTER_APPEND)\)/.test(this.message)
+  }
+
+  /** True if the target of the request is not what the page has shown. */
+  get isConflict(): boolean {
+    return this.status === CONFLICT
   }
 }
 
@@ -56,6 +69,8 @@ export interface Loaded<T> {
   readonly error?: ApiError
   /** True if a reload is taking unusually long, so `data` may be out of date. */
   readonly isLate?: boolean
+  /** True if the state of the cluster has changed since `data` was loaded. */
+  readonly isOutdated?: boolean
 }
 
 /** Returns the loaded data, or undefined if the last reload has failed or is overdue. */
@@ -64,6 +79,8 @@ export const fresh = <T>({ data, error, isLate }: Loaded<T>): T | undefined => (
 interface LoadOptions {
   /** If true, the data is loaded only once, because it does not change. */
   readonly once?: boolean
+  /** When this changes, the data is dropped and loaded anew, as for another path. */
+  readonly round?: string
   /** If true, the data of the former path stays until that of a new path arrives, as while the user types a filter. */
   readonly keepsLast?: boolean
   /**
@@ -74,11 +91,18 @@ interface LoadOptions {
   readonly mostMs?: number
 }
 
-const reloads = new Set<() => void>()
+const reloads = new Set<(isOutdated?: boolean) => Promise<void>>()
+let settledMs = 0
 
 /** Reloads the data of everything on the page at once. */
 export function reloadAll(): void {
-  for (const reload of reloads) reload()
+  for (const reload of reloads) void reload()
+}
+
+/** Does the same after a change of the cluster's state, and marks the data as outdated meanwhile. */
+export function reloadOutdated(): void {
+  settledMs = Date.now() + SETTLING_MS
+  for (const reload of reloads) void reload(true)
 }
 
 document.addEventListener('visibilitychange', () => document.hidden || reloadAll())
@@ -91,8 +115,9 @@ addEventListener('hashchange', () => takeToken() && reloadAll())
  * @param path the path of the route, or null to load nothing
  */
 export function useLoad<T>(path: string | null, options: LoadOptions = {}): Loaded<T> {
-  const { once = false, keepsLast = false, leastMs = 0, mostMs = Number.POSITIVE_INFINITY } = options
-  const [state, setState] = useState<Loaded<T> & { path?: string }>({})
+  const { once = false, round = '', keepsLast = false, leastMs = 0, mostMs = Number.POSITIVE_INFINITY } = options
+  const [state, setState] = useState<Loaded<T> & { key?: string }>({})
+  const key = `${path} ${round}`
   useEffect(() => {
     if (path === null) return
     let timer: number | undefined
@@ -102,15 +127,16 @@ export function useLoad<T>(path: string | null, options: LoadOptions = {}): Load
       clearTimeout(timer)
       request.abort()
     }
-    const load = async () => {
+    const load = async (isOutdated = false) => {
       end()
+      if (isOutdated) setState((last) => ({ ...last, isOutdated }))
       request = new AbortController()
       const { signal } = request
       const startMs = Date.now()
       timer = setTimeout(() => setState((last) => ({ ...last, isLate: true })), LATE_MS)
       try {
         const data = await call<T>('GET', path, undefined, signal)
-        setState({ path, data, atMs: Date.now() })
+        setState({ key, data, atMs: Date.now() })
         if (once) {
           reloads.delete(load)
           return end()
@@ -118,12 +144,12 @@ export function useLoad<T>(path: string | null, options: LoadOptions = {}): Load
       } catch (cause) {
         if (signal.aborted) return
         const error = cause as ApiError
-        setState((last) => ({ ...(error.isOutage && last.path === path && last), path, error, isLate: false }))
+        setState((last) => ({ ...(error.isOutage && last.key === key && last), key, error, isLate: false }))
       }
       const tookMs = Date.now() - startMs
       if (signal.aborted) return
       clearTimeout(timer)
-      const pauseMs = Math.min(mostMs, Math.max(leastMs, restMs(tookMs, lastTookMs)))
+      const pauseMs = Math.min(mostMs, Math.max(leastMs, restMs(Date.now() < settledMs ? 0 : tookMs, lastTookMs)))
       timer = setTimeout(() => document.hidden || load(), pauseMs)
       lastTookMs = tookMs
     }
@@ -133,8 +159,8 @@ export function useLoad<T>(path: string | null, options: LoadOptions = {}): Load
       reloads.delete(load)
       end()
     }
-  }, [path, once, leastMs, mostMs])
-  return keepsLast || state.path === path ? state : {}
+  }, [key, once, leastMs, mostMs])
+  return keepsLast || state.key === key ? state : {}
 }
 
 export const AboutContext = createContext<About | undefined>(undefined)

@@ -19,6 +19,7 @@ import { TopicPage } from './pages/topic.tsx'
 import { TopicsPage } from './pages/topics.tsx'
 import { TracePage } from './pages/trace.tsx'
 import { TransactionsPage } from './pages/transactions.tsx'
+import { OpenedDialog } from './parts/action.tsx'
 import { Empty, Heading, Show } from './parts/layout.tsx'
 import { FindingCount, MOST_STATE_MS, StateLine, useWatch, WatchContext } from './parts/state-line.tsx'
 import { ThemeChoice } from './parts/theme.tsx'
@@ -101,6 +102,7 @@ export function App() {
           <AboutContext.Provider value={about.data}>
             <StateLine />
             <Page key={place} />
+            <OpenedDialog />
           </AboutContext.Provider>
         ) : (
           <Show loaded={about}>{() => null}</Show>

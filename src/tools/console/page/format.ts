@@ -63,3 +63,16 @@ export const nodesText = (ids: readonly number[]): string => `node${ids.length =
 /** Formats a rate for display. A small rate gets one decimal place, so that it is not shown as 0. */
 export const rate = (value: number | null): string =>
   value !== null && value < 10 ? String(Number(value.toFixed(1))) : count(value)
+
+/**
+ * Parses a time as the console prints it, such as 2026-01-31 18:30:00.250 or 18:30 for today. It is local unless it has
+ * a zone. Returns undefined for any other text.
+ */
+export function parseTime(text: string): number | undefined {
+  const [, date, clock] =
+    /^(\d{4}-\d\d-\d\d)?[ T]?(\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?(?:Z|[+-]\d\d:\d\d)?)?$/.exec(text.trim()) ?? []
+  const ms = Date.parse(`${date ?? dateTime(Date.now()).slice(0, 10)}T${clock ?? '00:00'}`)
+  // Date.parse takes 30 February for a day in March.
+  const isDay = date === undefined || new Date(date).toJSON()?.startsWith(date)
+  return (date ?? clock) && isDay && !Number.isNaN(ms) ? ms : undefined
+}

@@ -44,6 +44,6 @@ export function forgetToken(sent: Record<string, string>): void {
 export function logOut(): void {
   const request = new XMLHttpRequest()
   request.open('GET', urlOf('logout'), true, LOGGED_OUT.user, LOGGED_OUT.password)
-  request.onloadend = () => location.replace(urlOf(''))
+  request.onloadend = () => location.replace(urlOf('logout'))
   request.send()
 }

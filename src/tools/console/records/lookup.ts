@@ -21,6 +21,8 @@ export interface FoundRecord extends ReadBatch {
   readonly record: LazyRecord
 }
 
+export const isCommitted = ({ transaction }: ReadBatch): boolean => transaction === null || transaction === 'committed'
+
 /**
  * Yields the records at the given partitions and offsets, in that order. Throws an HttpError with status 404 if a
  * record does not exist.

@@ -14,7 +14,7 @@ import type { Steps } from './filter/contents.ts'
 import type { Filter, RecordTest } from './filter/filter.ts'
 import { type Hit, marksOf } from './filter/marks.ts'
 import { type KeptRecord, kept, lacksDecodable, MAX_HELD_BYTES, VIEWS } from './kept.ts'
-import { recordsAt } from './lookup.ts'
+import { type FoundRecord, recordsAt } from './lookup.ts'
 import { RECORDS_PER_STEP } from './pace.ts'
 import { type Choice, shown } from './shown.ts'
 
@@ -33,6 +33,12 @@ interface BatchSearch extends ReadBatch {
   readonly found: KeptRecord[]
 }
 
+/** Takes the matches of a scan in place of a page. A match is valid only during the call. */
+export interface Sink {
+  add(found: FoundRecord): void
+  readonly isFull: boolean
+}
+
 export interface ScanOptions {
   readonly client: Client
   readonly filter: Filter | undefined
@@ -41,6 +47,9 @@ export interface ScanOptions {
   readonly limit: number
   readonly reader: BatchReader
   readonly fetchBytes: number
+  /** Limits the scan to some offsets. */
+  readonly only?: { hasAny(partition: number, from: number, to: number): boolean } | undefined
+  readonly sink?: Sink
 }
 
 /**
@@ -166,7 +175,7 @@ export class PartitionScan {
     const { isBackward, reader } = this.#options
     const found: KeptRecord[] = []
     for (const { batch, transaction } of batches) {
-      if (batch.isControl || batch.baseOffset >= this.high) continue
+      if (batch.isControl || batch.baseOffset >= this.high || !this.#wants(batch.baseOffset, batch.nextOffset)) continue
       await reader.pace.rest()
       for (const awaited of this.#searchBatch({ batch, transaction, found }, await reader.recordBytes(batch)))
         await (awaited ?? reader.pace.rest())
@@ -178,7 +187,12 @@ export class PartitionScan {
   }
 
   #mustStop(found: readonly KeptRecord[]): boolean {
-    return found.length === this.#options.limit || this.#options.filter?.isSpent === true
+    const { limit, filter, sink } = this.#options
+    return found.length === limit || filter?.isSpent === true || sink?.isFull === true
+  }
+
+  #wants(from: number, to: number): boolean {
+    return this.#options.only?.hasAny(this.from.partition, from, to) ?? true
   }
 
   /**
@@ -201,24 +215,25 @@ export class PartitionScan {
     }
   }
 
-  *#searchRecords(
-    { batch, transaction, found }: BatchSearch,
-    records: Iterable<LazyRecord>,
-    test: RecordTest | undefined,
-  ): Steps<void> {
+  *#searchRecords(search: BatchSearch, records: Iterable<LazyRecord>, test: RecordTest | undefined): Steps<void> {
     const { isBackward, reader } = this.#options
-    const { partition } = this.from
     for (const record of records) {
       if (reader.pace.isDue) yield
-      if (this.#mustStop(found) || this.remaining === 0) return
+      if (this.#mustStop(search.found) || this.remaining === 0) return
       if (record.offset < this.low || record.offset >= this.high) continue
       const hits: Hit[] = []
-      const verdict = test === undefined || (yield* test(record, hits))
-      if (verdict === true)
-        found.push(kept({ partition, record, transaction, batch }, VIEWS.line, marksOf(hits), MAX_HELD_BYTES))
+      const verdict =
+        this.#wants(record.offset, record.offset + 1) && (test === undefined || (yield* test(record, hits)))
+      if (verdict === true) this.#take(search, record, hits)
       else if (verdict !== false) this.#undecoded.set(record.offset, verdict)
       if (isBackward) this.high = record.offset
       else this.low = record.offset + 1
     }
+  }
+
+  #take({ batch, transaction, found }: BatchSearch, record: LazyRecord, hits: Hit[]): void {
+    const match = { partition: this.from.partition, record, transaction, batch }
+    if (this.#options.sink) this.#options.sink.add(match)
+    else found.push(kept(match, VIEWS.line, marksOf(hits), MAX_HELD_BYTES))
   }
 }

@@ -3,7 +3,7 @@ import { HttpError } from '../../../http/routes.ts'
 import { ClientError } from '../../client/client-error.ts'
 import { OFFSET_OF } from '../../client/offsets.ts'
 import { type LedPartition, partitionKey, partitionText } from '../../client/topic-partitions.ts'
-import type { Found, ShownRecord } from '../answers.ts'
+import type { Found, Matches, ShownRecord } from '../answers.ts'
 import type { Call } from '../endpoint.ts'
 import { knownOffsets } from '../partitions.ts'
 import { BatchReader } from './batch-reader.ts'
@@ -11,9 +11,10 @@ import { packed, unpacked } from './cursor.ts'
 import type { Filter } from './filter/filter.ts'
 import type { Field } from './filter/parse.ts'
 import type { KeptRecord } from './kept.ts'
+import type { LatestOffsets } from './latest.ts'
 import { paceOf } from './pace.ts'
 import { Page } from './page.ts'
-import { PartitionScan } from './partition-scan.ts'
+import { PartitionScan, type ScanOptions, type Sink } from './partition-scan.ts'
 import { readingOf, runScans } from './scans.ts'
 
 /**
@@ -34,14 +35,18 @@ const MAX_PROBLEMS = 10
 const MAX_OTHER_ENDS = 10_000
 const MAX_HEADER_NAMES = 50
 
-export interface Search {
+export interface Scope {
   readonly from: 'newest' | 'oldest' | 'offset' | 'time'
   /** The offset or the timestamp at which the search starts. */
   readonly at: number
   readonly filter: Filter | undefined
-  readonly limit: number
   readonly cursor: string | undefined
-  readonly after: string | undefined
+  readonly after?: string | undefined
+  readonly latest?: LatestOffsets | undefined
+}
+
+export interface Search extends Scope {
+  readonly limit: number
   /** The names of the headers to return with each record. */
   readonly headers: readonly string[]
   /** The fields to return with each record. */
@@ -61,33 +66,62 @@ interface Start {
  * while those of one partition stay in offset order. Searches never run on a broker's event loop.
  */
 export const search = (call: Call, partitions: readonly LedPartition[], wanted: Search): Promise<Found> =>
-  BatchReader.use(paceOf(call.client.system, false), (reader) => searchWith(reader, call, partitions, wanted))
+  BatchReader.use(paceOf(call.client.system, false), async (reader) => {
+    const { from, filter, limit, latest, headers: headerNames, columns } = wanted
+    const withinMs = filter || latest ? FILTERED_MS : UNFILTERED_MS
+    const { matches, ends, step } = await scan(call, partitions, wanted, {
+      reader,
+      limit,
+      isBackward: from === 'newest',
+      withinMs,
+    })
+    const records: ShownRecord[] = []
+    for (const { record, scan } of matches) {
+      const alsoIn = latest?.alsoIn(record.partition, record.offset)
+      records.push({ ...(await scan.line(record, call.serdes, { headerNames, columns })), ...(alsoIn && { alsoIn }) })
+    }
+    return {
+      ...step,
+      records,
+      columns: columns.map(({ field }) => field),
+      ends,
+      fields: filter?.fields ?? [],
+      headerNames: headerNamesOf(matches.map(({ record }) => record)),
+    }
+  })
 
-async function searchWith(
-  reader: BatchReader,
-  call: Call,
-  partitions: readonly LedPartition[],
-  wanted: Search,
-): Promise<Found> {
-  const { client, serdes } = call
-  const { from, filter, limit, cursor } = wanted
+export type Step = Omit<Matches, 'count' | 'uncommitted' | 'lines'>
+
+/** Gives the next matches to `sink`, those of each partition in the order of their offsets. */
+export const pour = (call: Call, partitions: readonly LedPartition[], wanted: Scope, sink: Sink): Promise<Step> =>
+  BatchReader.use(paceOf(call.client.system, false), async (reader) => {
+    const way = { reader, limit: 1, isBackward: false, withinMs: FILTERED_MS, sink }
+    return (await scan(call, partitions, wanted, way)).step
+  })
+
+type Way = Pick<ScanOptions, 'reader' | 'limit' | 'isBackward' | 'sink'> & { readonly withinMs: number }
+
+async function scan(call: Call, partitions: readonly LedPartition[], wanted: Scope, way: Way) {
+  const { client } = call
+  const { filter, cursor, latest } = wanted
   const { ranges, ends, problems, leftOut } =
     cursor === undefined ? await startOf(call, partitions, wanted) : resumed(cursor, partitions)
   const { readers, fetchBytes } = readingOf(client)
-  const options = { client, filter, limit, isBackward: from === 'newest', reader, fetchBytes }
+  const options = { ...way, client, filter, fetchBytes, only: latest }
   const byIndex = new Map(partitions.map((partition) => [partition.partition, partition]))
   const scans = ranges.map(([partition, low, high]) => {
     const led = byIndex.get(partition!)
     if (led === undefined || !byIndex.delete(partition!)) throw new HttpError(400, 'The cursor is of another search.')
-    return new PartitionScan(led, low!, high!, options)
+    const [first, end] = latest?.rangeOf(partition!) ?? [low!, high!]
+    return new PartitionScan(led, Math.max(low!, first), Math.min(high!, end), options)
   })
   const { clock } = client.system
-  const deadlineMs = clock.monotonicMs() + (filter ? FILTERED_MS : UNFILTERED_MS)
-  const page = new Page(limit, options.isBackward)
+  const deadlineMs = clock.monotonicMs() + way.withinMs
+  const page = new Page(way.limit, way.isBackward)
   const unread = new Map(scans.map((scan) => [scan, scan.remaining]))
   const waiting = await runScans(scans, page, {
     readers,
-    isOver: () => clock.monotonicMs() >= deadlineMs || filter?.isSpent === true,
+    isOver: () => clock.monotonicMs() >= deadlineMs || filter?.isSpent === true || way.sink?.isFull === true,
     onFailure(scan, error) {
       problems.push(problemOf(scan.from, error))
       leftOut.push(scan.from.partition)
@@ -98,22 +132,15 @@ async function searchWith(
   // If time ran out, some partitions are still waiting to be read. Put them first in the cursor, so that the next
   // request begins with them.
   const unfinished = [...new Set([...waiting, ...unread.keys()])].filter(({ remaining }) => remaining > 0)
-  const { headers: headerNames, columns } = wanted
-  const records: ShownRecord[] = []
-  for (const { record, scan } of matches) records.push(await scan.line(record, serdes, { headerNames, columns }))
-  return {
-    records,
-    columns: columns.map(({ field }) => field),
+  const step: Step = {
     cursor: packed(unfinished.map(({ from, low, high }) => [from.partition, low, high])) || null,
-    ends,
     searched: [...unread].reduce((total, [scan, before]) => total + before - scan.remaining, 0),
     remaining: unfinished.reduce((total, { remaining }) => total + remaining, 0),
     problems: shortened(problems),
     leftOut,
     undecoded: undecodedOf(scans),
-    fields: filter?.fields ?? [],
-    headerNames: headerNamesOf(matches.map(({ record }) => record)),
   }
+  return { matches, ends, step }
 }
 
 function undecodedOf(scans: readonly PartitionScan[]): Found['undecoded'] {
@@ -159,7 +186,7 @@ const resumed = (cursor: string, partitions: readonly LedPartition[]): Start => 
   leftOut: [],
 })
 
-async function startOf({ client }: Call, partitions: readonly LedPartition[], wanted: Search): Promise<Start> {
+async function startOf({ client }: Call, partitions: readonly LedPartition[], wanted: Scope): Promise<Start> {
   const { from, at, after = '' } = wanted
   const ends = await knownOffsets(client, partitions, OFFSET_OF.LATEST)
   const starts = await knownOffsets(client, partitions, from === 'time' ? at : OFFSET_OF.EARLIEST)

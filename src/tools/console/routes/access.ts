@@ -12,9 +12,12 @@ import { alterQuotas, DEFAULT_ENTITY, describeQuotas } from '../../client/quotas
 import { credentialsOf, removePasswords, setPassword } from '../../client/scram-users.ts'
 import { Acl, Done, Quota, User } from '../answers.ts'
 import { byName, endpoint } from '../endpoint.ts'
+import { checkAcl, checkName } from '../names.ts'
+import { checkShown, shownField } from '../outdated.ts'
 
 const { RESOURCE_TYPE, PATTERN_TYPE, OPERATION, PERMISSION } = ACL_CODES
 const ENTITY_TYPES = { user: 'user', clientId: 'client-id', ip: 'ip' } as const
+const ENTITIES = ['user', 'clientId', 'ip'] as const
 
 type Codes = Readonly<Record<string, number>>
 
@@ -54,6 +57,7 @@ const ENTITY_FIELDS = {
   clientId: optional('string', `A client id, or ${DEFAULT_ENTITY}.`),
   ip: optional('string', `An address, or ${DEFAULT_ENTITY}.`),
   key: required('string', 'Such as producer_byte_rate.'),
+  was: shownField('string', 'The limit before; empty for none.'),
 }
 
 type QuotaChange = InputOf<typeof ENTITY_FIELDS> & { readonly value?: number }
@@ -65,11 +69,44 @@ async function alterQuota(client: Client, change: QuotaChange): Promise<object> 
     return name === undefined ? [] : { entityType, entityName: name === DEFAULT_ENTITY ? null : name }
   })
   if (entity.length === 0) throw new HttpError(400, 'Name a user, a client id or an address.')
+  if (change.was !== undefined || change.value !== undefined) {
+    const isSame = (one: Quota) =>
+      one.key === change.key && ENTITIES.every((field) => one[field] === (change[field] ?? null))
+    // A user may be allowed to set quotas, but not to list them.
+    const all = change.was === undefined ? await quotasOf(client).catch(() => []) : await quotasOf(client)
+    const now = all.find(isSame)?.value
+    checkShown(
+      change.was,
+      String(now ?? ''),
+      `That quota ${now === undefined ? 'has been removed' : `has been set to ${now}`}.`,
+    )
+    if (now === undefined) for (const field of ENTITIES) checkName('name', change[field])
+  }
   await alterQuotas(client, entity, [{ key: change.key, value: change.value ?? null }])
   return {}
 }
 
 const sorted = <T>(rows: T[]): T[] => rows.sort((one, other) => byName(JSON.stringify(one), JSON.stringify(other)))
+
+const hasUser = async (client: Client, name: string): Promise<boolean> =>
+  (await credentialsOf(client)).some(({ user }) => user === name)
+
+async function quotasOf(client: Client): Promise<Quota[]> {
+  const all = (await describeQuotas(client)).flatMap(({ entity, values }) => {
+    const named = (field: keyof typeof ENTITY_TYPES) => {
+      const found = entity.find(({ entityType }) => entityType === ENTITY_TYPES[field])
+      return found === undefined ? null : (found.entityName ?? DEFAULT_ENTITY)
+    }
+    return values.map(({ key, value }) => ({
+      user: named('user'),
+      clientId: named('clientId'),
+      ip: named('ip'),
+      key,
+      value,
+    }))
+  })
+  return sorted(all)
+}
 
 export const ACCESS = [
   endpoint({
@@ -103,6 +140,7 @@ export const ACCESS = [
     fields: ACL_FIELDS,
     returns: Done,
     run: async ({ client }, acl) => {
+      checkAcl(acl)
       checkAll(await createAcls(client, [encoded(acl)]))
       return {}
     },
@@ -132,10 +170,19 @@ export const ACCESS = [
     method: 'POST',
     path: '/api/users',
     doc: 'Creates a user of SCRAM, or changes its password.',
-    fields: { name: required('string', 'Name of the user.'), password: required('string', 'The new password.') },
+    fields: {
+      name: required('string', 'Name of the user.'),
+      password: required('string', 'The new password.'),
+      exists: shownField('boolean', 'Whether the user exists.'),
+    },
     returns: Done,
-    run: async ({ client }, { name, password }) => {
+    run: async ({ client }, { name, password, exists }) => {
       if (password === '') throw new HttpError(400, 'The password is empty.')
+      if (exists !== undefined || name !== name.trim()) {
+        const now = await hasUser(client, name)
+        checkShown(exists, now, `User ${name} has been ${now ? 'created' : 'removed'} in the meantime.`)
+        if (!now) checkName('user', name)
+      }
       await setPassword(client, name, password)
       return {}
     },
@@ -156,22 +203,7 @@ export const ACCESS = [
     path: '/api/quotas',
     doc: 'Lists the quotas.',
     returns: list(Quota),
-    run: async ({ client }) => {
-      const all = (await describeQuotas(client)).flatMap(({ entity, values }) => {
-        const named = (field: keyof typeof ENTITY_TYPES) => {
-          const found = entity.find(({ entityType }) => entityType === ENTITY_TYPES[field])
-          return found === undefined ? null : (found.entityName ?? DEFAULT_ENTITY)
-        }
-        return values.map(({ key, value }) => ({
-          user: named('user'),
-          clientId: named('clientId'),
-          ip: named('ip'),
-          key,
-          value,
-        }))
-      })
-      return sorted(all)
-    },
+    run: ({ client }) => quotasOf(client),
   }),
   endpoint({
     method: 'POST',

@@ -8,11 +8,11 @@ import { ledPartitions } from '../../client/topic-partitions.ts'
 import { isFile, isSubject, PARTS, PLAIN_FORMATS, type StatedFormat } from '../../records/stated-formats.ts'
 import { type Data, Example, type Proposal, Proposals } from '../answers.ts'
 import { type Call, endpoint } from '../endpoint.ts'
+import { topicOf } from '../outdated.ts'
 import { kept, VIEWS } from '../records/kept.ts'
 import { search } from '../records/search.ts'
 import { kindOf, shown } from '../records/shown.ts'
 import { withRecord } from './records.ts'
-import { topicOf } from './topics.ts'
 
 /** The newest records may be tombstones, or lack a key. */
 const NEWEST = { from: 'newest', at: 0, limit: 10, headers: [], columns: [] } as const

@@ -2,32 +2,36 @@ import { ErrorCode } from '../../../../protocol/errors.ts'
 import { buildBatch } from '../../../../protocol/records/build.ts'
 import { ownLoopTurn } from '../../../base/system/loop-turns.ts'
 import { checkEmbeddedJson } from '../../../http/body.ts'
-import { oneOfTexts, optional, required } from '../../../http/fields.ts'
+import { type InputOf, oneOfTexts, optional, required } from '../../../http/fields.ts'
 import { schemaRef } from '../../../http/openapi.ts'
 import { HttpError } from '../../../http/routes.ts'
 import { list, text as textShape } from '../../../http/shape.ts'
 import { check, type TopicMetadata } from '../../client/client.ts'
+import { ClientError } from '../../client/client-error.ts'
 import { checkAll } from '../../client/outcomes.ts'
 import { ACKS, produceBatch } from '../../client/produce.ts'
 import { type LedPartition, ledPartitions, NO_LEADER, partitionText } from '../../client/topic-partitions.ts'
 import { type PlacedRecord, parseWithRecords } from '../../records/record-file.ts'
 import { AS_TEXT, fromRecordJson, type NewRecord, type RecordJson, toRecordJson } from '../../records/record-json.ts'
 import { PARTS, PLAIN_FORMATS } from '../../records/stated-formats.ts'
-import { Found, ShownRecord, Written } from '../answers.ts'
+import { Found, Latest, Matches, Placement, ShownRecord, Written } from '../answers.ts'
 import { originsOf, partitionOfCopy } from '../dead-letters.ts'
 import { type Call, endpoint, registryOf } from '../endpoint.ts'
+import { checkShown, shownField, TOPIC_ID, topicOf } from '../outdated.ts'
 import { BatchReader } from '../records/batch-reader.ts'
 import { onePlace, unpacked } from '../records/cursor.ts'
 import { Contents } from '../records/filter/contents.ts'
 import { filterOf } from '../records/filter/filter.ts'
 import { parseColumns } from '../records/filter/parse.ts'
 import { kept, VIEWS } from '../records/kept.ts'
+import { holdersOf } from '../records/key-holders.ts'
+import { latestOffsets, readLatest } from '../records/latest.ts'
 import { checkSize, type FoundRecord, recordsAt, wholeRecord } from '../records/lookup.ts'
+import { nextMatches } from '../records/matches.ts'
 import { paceOf } from '../records/pace.ts'
 import { search } from '../records/search.ts'
 import { shown } from '../records/shown.ts'
 import { viewedAs } from '../serdes.ts'
-import { topicOf } from './topics.ts'
 
 const DEFAULT_LIMIT = 50
 const MAX_LIMIT = 200
@@ -51,6 +55,36 @@ function viewing(call: Call, chosen: { keyFormat?: string | undefined; valueForm
     chosen[name] === undefined ? undefined : oneOfTexts(name, chosen[name], PLAIN_FORMATS),
   )
   return { ...call, serdes: viewedAs(call.serdes, call.topic, key, value) }
+}
+
+const CRITERIA = {
+  from: optional('string', 'newest (the default; a search reads backward), oldest, offset or time.'),
+  at: optional('integer', 'The offset, or the time in milliseconds since 1970.'),
+  partition: optional('integer', 'Default: all.'),
+  key: optional('string', 'The whole key, as it is stored or as it is decoded.'),
+  text: optional('string', 'A part of the key, the value or a header, in any case.'),
+  where: optional('string', 'A filter by field, such as: status = SHIPPED and cents > 10000.'),
+  latest: optional('string', 'The `id` from the route /latest: only the latest record of each key.'),
+  cursor: optional('string', 'From the last answer.'),
+  ...VIEW_FORMATS,
+  ...TOPIC_ID,
+}
+
+async function scopeOf(call: Call, criteria: InputOf<typeof CRITERIA>) {
+  const { from = 'newest', at = 0, partition, cursor, latest } = criteria
+  const start = oneOfTexts('from', from, ['newest', 'oldest', 'offset', 'time'])
+  const viewed = viewing(call, criteria)
+  const filter = filterOf(criteria, new Contents(viewed.serdes, call.client.system.clock))
+  const topic = await topicOf(call)
+  const partitions = partition === undefined ? ledPartitions([topic]) : [partitionOf(topic, partition)]
+  const scope = {
+    from: start,
+    at,
+    filter,
+    cursor,
+    latest: latest === undefined ? undefined : latestOffsets(call, topic, latest),
+  }
+  return { viewed, partitions, scope }
 }
 
 function partitionOf(topic: TopicMetadata, index: number): LedPartition {
@@ -110,17 +144,19 @@ async function encoded(call: Call, record: NewRecord): Promise<PlacedRecord> {
   return (await call.serdes.encodeRecords([{ ...record, place: 'Nothing was written' }], call.topic))[0]!
 }
 
+const partitionFor = ({ serdes }: Call, topic: TopicMetadata, { partition, key }: Omit<NewRecord, 'topic'>) =>
+  partition ?? (key ? serdes.partitionOf(topic.name, key, topic.partitions.length) : undefined)
+
 async function write(
-  { client, serdes, clock }: Call,
+  call: Call,
   topic: TopicMetadata,
   record: Omit<NewRecord, 'topic'>,
   acks: number = ACKS.ALL,
 ): Promise<Written> {
+  const { client, clock } = call
   const { key, value, headers, timestamp = clock.wallMs() } = record
-  const count = topic.partitions.length
   const chosen =
-    record.partition ??
-    (key ? serdes.partitionOf(topic.name, key, count) : client.system.random.bytes(4).readUInt32BE() % count)
+    partitionFor(call, topic, record) ?? client.system.random.bytes(4).readUInt32BE() % topic.partitions.length
   const to = partitionOf(topic, chosen)
   if (to.leaderId === NO_LEADER) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(to))
   await ownLoopTurn()
@@ -141,30 +177,66 @@ export const RECORDS = [
     onlyReads: true,
     readsAll: true,
     fields: {
-      from: optional('string', 'newest (the default; reads backward), oldest, offset or time.'),
-      at: optional('integer', 'The offset, or the time in milliseconds since 1970.'),
-      partition: optional('integer', 'Default: all.'),
-      key: optional('string', 'The whole key, as it is stored or as it is decoded.'),
-      text: optional('string', 'A part of the key, the value or a header, in any case.'),
-      where: optional('string', 'A filter by field, such as: status = SHIPPED and cents > 10000.'),
+      ...CRITERIA,
       headers: { ...optional('array', 'Names of the headers to return with each record.'), items: textShape },
       columns: optional('string', 'Fields to return with each record, named as in `where`, such as: type, data.cents.'),
       limit: optional('integer', `At most so many records, up to ${MAX_LIMIT}; default ${DEFAULT_LIMIT}.`),
-      cursor: optional('string', 'From the last answer.'),
       after: optional('string', 'The `ends` of an earlier answer: only later records.'),
-      ...VIEW_FORMATS,
     },
     returns: Found,
-    run: async (call, { from = 'newest', at = 0, partition, limit = DEFAULT_LIMIT, cursor, after, ...rest }) => {
+    run: async (call, { limit = DEFAULT_LIMIT, after, ...rest }) => {
       if (limit < 1 || limit > MAX_LIMIT) throw new HttpError(400, `limit must be from 1 to ${MAX_LIMIT}.`)
-      const start = oneOfTexts('from', from, ['newest', 'oldest', 'offset', 'time'])
       const headers = headerNamesOf(rest.headers)
       const columns = parseColumns(rest.columns ?? '')
-      const viewed = viewing(call, rest)
-      const filter = filterOf(rest, new Contents(viewed.serdes, call.client.system.clock))
-      const topic = await topicOf(call)
-      const partitions = partition === undefined ? ledPartitions([topic]) : [partitionOf(topic, partition)]
-      return search(viewed, partitions, { from: start, at, filter, limit, cursor, after, headers, columns })
+      const { viewed, partitions, scope } = await scopeOf(call, rest)
+      return search(viewed, partitions, { ...scope, limit, after, headers, columns })
+    },
+  }),
+  endpoint({
+    method: 'POST',
+    path: '/api/topics/{topic}/matches',
+    doc: 'Counts the next records that match, from the oldest on. Ask again with the cursor until it is null.',
+    onlyReads: true,
+    readsAll: true,
+    fields: {
+      ...CRITERIA,
+      lines: optional('boolean', 'Also returns the committed ones whole, about 1 MiB at a time.'),
+    },
+    returns: Matches,
+    run: async (call, { lines = false, ...criteria }) => {
+      const { viewed, partitions, scope } = await scopeOf(call, criteria)
+      return nextMatches(viewed, partitions, scope, lines)
+    },
+  }),
+  endpoint({
+    method: 'POST',
+    path: '/api/topics/{topic}/latest',
+    doc: 'Finds the latest committed record of each key in each partition, for a search. Ask again with the id until nothing remains.',
+    onlyReads: true,
+    readsAll: true,
+    fields: { id: optional('string', 'From the last answer.'), ...TOPIC_ID },
+    returns: Latest,
+    run: async (call, { id }) => readLatest(call, await topicOf(call), id),
+  }),
+  endpoint({
+    method: 'POST',
+    path: '/api/topics/{topic}/placement',
+    doc: 'Returns the partition to which a record would go, and the partitions that have records with its key.',
+    onlyReads: true,
+    readsAll: true,
+    fields: { record: required('object', 'As for a write.') },
+    parse: parseWithRecords,
+    returns: Placement,
+    run: async (call, { record }) => {
+      const [topic, ready] = [await topicOf(call), await encoded(call, fromRecordJson(record))]
+      const partition = partitionFor(call, topic, ready) ?? null
+      if (!ready.key || topic.partitions.length === 1) return { partition, holders: [], isComplete: true }
+      const found = await holdersOf(call, ledPartitions([topic]), ready.key).catch((error) => {
+        // A user may write a topic without the right to read it.
+        if (error instanceof ClientError) return { holders: [], isComplete: false }
+        throw error
+      })
+      return { partition, ...found }
     },
   }),
   endpoint({
@@ -175,6 +247,7 @@ export const RECORDS = [
     fields: {
       place: PLACE,
       view: optional('string', 'record (the default), or all for up to 1 MiB of the key, the value and each header.'),
+      ...TOPIC_ID,
       ...VIEW_FORMATS,
     },
     returns: ShownRecord,
@@ -192,7 +265,7 @@ export const RECORDS = [
     path: '/api/topics/{topic}/download',
     doc: 'Returns whole records as `odradek produce --json` reads them; only the first ones if they are many or large.',
     onlyReads: true,
-    fields: { places: required('string', 'Partitions and offsets, such as 0:42,1:7.') },
+    fields: { places: required('string', 'Partitions and offsets, such as 0:42,1:7.'), ...TOPIC_ID },
     returns: list(schemaRef<RecordJson>('Record')),
     run: async (call, { places }) =>
       withRecords(call, unpacked('places', places, 2, MAX_DOWNLOAD_RECORDS), (records) =>
@@ -211,6 +284,7 @@ export const RECORDS = [
       acks: optional('string', 'all (the default) or leader.'),
       subject: optional('string', 'Encodes the value, which is JSON, by the latest schema of this subject.'),
       mayDrop: optional('boolean', 'Writes an edited copy although it drops data that its schema does not show.'),
+      ...TOPIC_ID,
     },
     maxBodyBytes: MAX_RECORD_BODY_BYTES,
     parse: parseWithRecords,
@@ -233,11 +307,22 @@ export const RECORDS = [
     method: 'POST',
     path: '/api/topics/{topic}/replay',
     doc: 'Writes the key, value and headers of a record again, with the current time. A dead letter that returns to its topic also returns to its partition.',
-    fields: { place: PLACE, to: optional('string', 'Another topic. Default: the same topic and partition.') },
+    fields: {
+      place: PLACE,
+      to: optional('string', 'Another topic. Default: the same topic and partition.'),
+      ...TOPIC_ID,
+      toId: shownField('string', 'The id of the topic `to`.'),
+      timestamp: shownField('string', 'The timestamp of the record.'),
+    },
     returns: Written,
-    run: (call, { place, to = call.topic }) =>
+    run: (call, { place, to = call.topic, toId, timestamp }) =>
       withRecord(call, place, async (found) => {
-        const target = await topicOf({ client: call.client, topic: to })
+        checkShown(
+          timestamp,
+          String(found.record.timestamp),
+          `Topic ${call.topic} has another record at ${place} by now.`,
+        )
+        const target = await topicOf({ client: call.client, topic: to, topicId: toId })
         await ownLoopTurn()
         const record = wholeRecord(found)
         const source = { topic: call.topic, partition: found.partition, origins: originsOf(record.headers) }

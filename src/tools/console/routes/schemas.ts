@@ -8,6 +8,8 @@ import { subjectPath } from '../../../registry/records/registry-client.ts'
 import { clusterOperations } from '../../client/cluster-info.ts'
 import { Done, Registered, Sample, SchemaVersion, Subject, Subjects } from '../answers.ts'
 import { byName, type Call, endpoint, registryOf } from '../endpoint.ts'
+import { checkName } from '../names.ts'
+import { checkShown, shownField } from '../outdated.ts'
 import type { Registry } from '../registry.ts'
 
 const DEFAULT_SUBJECTS = 100
@@ -137,13 +139,17 @@ export const SCHEMAS = [
       name: NAME,
       schema: required('string', 'The text of the schema.'),
       type: optional('string', 'AVRO, JSON or PROTOBUF. Default: the type that the text looks like.'),
+      latest: shownField('integer', 'The latest version of the subject.'),
     },
     maxBodyBytes: MAX_SCHEMA_BODY_BYTES,
     returns: Registered,
-    run: async (call, { name, schema: given, type }) => {
+    run: async (call, { name, schema: given, type, latest: shown }) => {
       if (name === '') throw new HttpError(400, 'name must not be empty.')
       const registry = await registryToChange(call)
       const latest = await latestOf(registry, name)
+      const change = latest ? `has version ${latest.version} as its latest by now` : 'has been deleted'
+      checkShown(shown, latest?.version, `Subject ${name} ${change}.`)
+      if (latest === undefined) checkName('subject', name)
       const schema = given.replace(/^\ufeff/, '')
       const schemaType = oneOfTexts('type', type ?? apparentType(schema) ?? latest?.schemaType ?? 'AVRO', SCHEMA_TYPES)
       const body = { schema, schemaType, references: latest?.references ?? [] }
@@ -158,11 +164,30 @@ export const SCHEMAS = [
     method: 'DELETE',
     path: '/api/subject',
     doc: 'Deletes a subject or one version softly: records that were written with its schemas can still be decoded.',
-    fields: { name: NAME, version: optional('integer', 'Default: all versions.') },
+    fields: {
+      name: NAME,
+      version: optional('integer', 'Default: all versions.'),
+      versions: shownField('string', 'All versions of the subject, such as 1,2,4.'),
+      schemaId: shownField('integer', 'The id of the schema of `version`, or of the last of `versions`.'),
+    },
     returns: Done,
-    run: async (call, { name, version }) => {
+    run: async (call, { name, version, versions, schemaId }) => {
+      if (schemaId !== undefined && (version ?? versions) === undefined)
+        throw new HttpError(400, 'schemaId needs version or versions.')
       const registry = await registryToChange(call)
       const path = version === undefined ? '' : `/versions/${version}`
+      if (versions !== undefined) {
+        const now = await get<number[]>(registry, `${subjectPath(name)}/versions`)
+        checkShown(
+          versions,
+          now?.join(),
+          `Subject ${name} ${now ? `has the versions ${now.join(', ')} by now` : 'is already deleted'}.`,
+        )
+      }
+      if (schemaId !== undefined) {
+        const now = await get<Version>(registry, subjectPath(name) + (path || '/versions/latest'))
+        checkShown(schemaId, now?.id, `That version ${now ? 'has another schema by now' : 'is already deleted'}.`)
+      }
       await ofSubject(call, name, path || '/versions')
       await registry.request('DELETE', subjectPath(name) + path)
       return {}

@@ -15,8 +15,8 @@ import { Unchecked } from '../../findings/report.ts'
 import { TimeLimit } from '../../findings/time-limit.ts'
 import { Past, PastReplicas, State } from '../answers.ts'
 import { endpoint } from '../endpoint.ts'
+import { topicOf } from '../outdated.ts'
 import { pastOf, pastReplicasOf } from '../past.ts'
-import { topicOf } from './topics.ts'
 
 const WITHIN_MS = 2000
 

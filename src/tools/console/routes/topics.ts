@@ -9,16 +9,14 @@ import { checkAll } from '../../client/outcomes.ts'
 import { logEnds, replicaSizes, storedParts } from '../../client/replicas.ts'
 import { ledPartitions, NO_LEADER, partitionKey } from '../../client/topic-partitions.ts'
 import { ALL_RECORDS, addPartitions, createTopics, deleteRecords, deleteTopics } from '../../client/topics.ts'
-import { Config, Done, Topic, TopicSummary, TopicUse } from '../answers.ts'
+import { Config, Done, Emptied, Topic, TopicSummary, TopicUse } from '../answers.ts'
 import { shownConfigs } from '../configs.ts'
 import { byName, type Call, endpoint } from '../endpoint.ts'
+import { checkShown, shownField, TOPIC_ID, topicOf } from '../outdated.ts'
 import { HEALTH_ORDER, judgeHealth, knownOffsets, withoutDeadBrokers } from '../partitions.ts'
+import { unpacked } from '../records/cursor.ts'
 import { sum } from '../sum.ts'
 import { topicUses } from '../topic-use.ts'
-
-/** Returns the metadata of a topic. Throws a ClientError if the topic does not exist. */
-export const topicOf = async ({ client, topic }: Pick<Call, 'client' | 'topic'>): Promise<TopicMetadata> =>
-  (await client.topics([topic]))[0]!
 
 async function rangesOf({ client }: Call, topics: readonly TopicMetadata[]) {
   const partitions = ledPartitions(topics)
@@ -41,6 +39,7 @@ async function summaries(call: Call): Promise<TopicSummary[]> {
     const [start, end] = [starts, ends].map((offsets) => sum(keys.map((key) => offsets.get(key))))
     return {
       name,
+      id: topic.topicId,
       isInternal: isInternal(topic),
       partitions: partitions.length,
       replicationFactor: partitions[0]?.replicaNodes.length ?? 0,
@@ -87,13 +86,23 @@ async function details(call: Call): Promise<Topic> {
     }
   })
   partitions.sort((one, other) => one.partition - other.partition)
-  return { name, isInternal: isInternal(topic), minIsr: minIsrOf(name), partitions }
+  return { name, id: topic.topicId, isInternal: isInternal(topic), minIsr: minIsrOf(name), partitions }
 }
 
-async function empty(call: Call): Promise<object> {
-  const truncations = ledPartitions([await topicOf(call)]).map((partition) => ({ ...partition, offset: ALL_RECORDS }))
+/** Deletes the records below `ends`, or all. A busy topic never stays as it was shown, so later records are no conflict. */
+async function empty(call: Call, ends: string | undefined): Promise<Emptied> {
+  const partitions = ledPartitions([await topicOf(call)])
+  const rows = ends === undefined ? undefined : unpacked('ends', ends, 2, partitions.length + 1)
+  const shown = rows && new Map(rows.map(([partition, offset]) => [partition!, offset!]))
+  const truncations = partitions.map((one) => {
+    const offset = shown?.get(one.partition)
+    checkShown(shown && true, offset !== undefined, `The end of partition ${one.partition} was not known.`)
+    return { ...one, offset: offset ?? ALL_RECORDS }
+  })
   checkAll(await deleteRecords(call.client, truncations))
-  return {}
+  if (shown === undefined) return { kept: 0 }
+  const { offsets } = await knownOffsets(call.client, partitions, OFFSET_OF.LATEST)
+  return { kept: sum(truncations.map((one) => (offsets.get(partitionKey(one)) ?? one.offset) - one.offset))! }
 }
 
 /**
@@ -161,8 +170,10 @@ export const TOPICS = [
     method: 'DELETE',
     path: '/api/topics/{topic}',
     doc: 'Deletes a topic.',
+    fields: TOPIC_ID,
     returns: Done,
-    run: async ({ client, topic }) => {
+    run: async ({ client, topic }, { topicId }) => {
+      if (topicId !== undefined) await topicOf({ client, topic, topicId })
       checkAll(await deleteTopics(client, [topic]))
       return {}
     },
@@ -171,16 +182,27 @@ export const TOPICS = [
     method: 'DELETE',
     path: '/api/topics/{topic}/records',
     doc: 'Deletes all records of a topic.',
-    returns: Done,
-    run: empty,
+    fields: {
+      ...TOPIC_ID,
+      ends: optional('string', 'The end of each partition, such as 0:42,1:7. Later records stay.'),
+    },
+    returns: Emptied,
+    run: (call, { ends }) => empty(call, ends),
   }),
   endpoint({
     method: 'POST',
     path: '/api/topics/{topic}/partitions',
     doc: 'Adds partitions to a topic.',
-    fields: { count: required('integer', 'New number of partitions.') },
+    fields: {
+      count: required('integer', 'New number of partitions.'),
+      ...TOPIC_ID,
+      was: shownField('integer', 'The number of partitions before.'),
+    },
     returns: Done,
-    run: async ({ client, topic }, { count }) => {
+    run: async (call, { count, was }) => {
+      const { client, topic } = call
+      const { length } = (await topicOf(call)).partitions
+      checkShown(was, length, `Topic ${topic} has ${length} partitions by now.`)
       await addPartitions(client, topic, atMost(2 ** 31 - 1, 'count', count))
       return {}
     },
@@ -196,12 +218,22 @@ export const TOPICS = [
     method: 'POST',
     path: '/api/topics/{topic}/configs',
     doc: 'Sets one key of the configuration of a topic.',
-    fields: { name: required('string', 'The key.'), value: optional('string', 'Default: the value of the broker.') },
+    fields: {
+      name: required('string', 'The key.'),
+      value: optional('string', 'Default: the value of the broker.'),
+      ...TOPIC_ID,
+      was: shownField('string', 'The value before; empty for null.'),
+    },
     returns: Done,
-    run: async ({ client, topic }, { name, value = null }) => {
+    run: async ({ client, topic }, { name, value = null, topicId, was }) => {
       // The console refuses every config change to an internal topic. The command-line tool is less strict, and allows
       // changes to some of these configs.
       guardInternalTopics('configure', [topic])
+      if (topicId !== undefined) await topicOf({ client, topic, topicId })
+      if (was !== undefined) {
+        const now = (await shownConfigs(client, topicResource(topic))).find((one) => one.name === name)?.value ?? ''
+        checkShown(was, now, `${name} of ${topic} has been changed to ${now || 'nothing'}.`)
+      }
       checkAll(await alterConfigs(client, [{ ...topicResource(topic), configs: [{ name, value }] }]))
       return {}
     },

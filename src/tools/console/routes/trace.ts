@@ -10,17 +10,14 @@ const MAX_MS = 30_000
 
 type Given = Partial<Record<'key' | 'header' | 'value' | 'text' | 'where' | 'topic' | 'place', string | undefined>>
 
-function wantedOf({ key, header, value = '', text, where, topic, place }: Given): Wanted {
+function wantedOf({ key, header, value, text, where, topic, place }: Given): Wanted {
   const wanted: Wanted[] = []
   if (key !== undefined) wanted.push({ key })
   if (header !== undefined) wanted.push({ header: { name: header, value } })
   if (text || where?.trim()) wanted.push({ text, where })
   if (topic !== undefined && place !== undefined) wanted.push({ topic, ...onePlace(place) })
   if (wanted.length === 1) return wanted[0]!
-  throw new HttpError(
-    400,
-    'Give either a key, or a header with its value, or a text or a filter, or a topic with a place.',
-  )
+  throw new HttpError(400, 'Give either a key, or a header, or a text or a filter, or a topic with a place.')
 }
 
 export const TRACE = [
@@ -31,7 +28,10 @@ export const TRACE = [
     fields: {
       key: optional('string', 'The whole key, as it is stored or as it is decoded.'),
       header: optional('string', 'The name of a header.'),
-      value: optional('string', 'The whole value of that header. A traceparent matches by its trace id.'),
+      value: optional(
+        'string',
+        'The whole value of that header. A traceparent matches by its trace id. Default: any value.',
+      ),
       text: optional('string', 'A text in the key, the value or a header, in any case.'),
       where: optional('string', 'A filter on fields, such as orderId = order-17.'),
       topic: optional('string', 'The topic of a record, whose key is searched for.'),

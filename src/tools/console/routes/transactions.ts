@@ -4,11 +4,21 @@ import { list } from '../../../http/shape.ts'
 import { OFFSET_OF } from '../../client/offsets.ts'
 import { openTransactions } from '../../client/open-transactions.ts'
 import { ledPartitions, NO_LEADER, partitionKey } from '../../client/topic-partitions.ts'
-import { describeOpenTransactions, fenceProducer, transactionInfo } from '../../client/transaction-info.ts'
+import {
+  describeOpenTransactions,
+  fenceProducer,
+  type TransactionInfo,
+  transactionInfo,
+} from '../../client/transaction-info.ts'
 import { Done, Transaction, Transactions } from '../answers.ts'
 import { fromCoordinators } from '../coordinators.ts'
 import { type Call, endpoint } from '../endpoint.ts'
+import { checkShown, shownField } from '../outdated.ts'
 import { knownOffsets } from '../partitions.ts'
+
+type Identity = Pick<TransactionInfo, 'producerId' | 'producerEpoch' | 'transactionStartTimeMs'>
+
+const startOf = (one: Identity): string => `${one.producerId}:${one.producerEpoch}:${one.transactionStartTimeMs}`
 
 async function open({ client, clock }: Call): Promise<Transactions> {
   const { items: states, unchecked } = await fromCoordinators(client, 'transactions', describeOpenTransactions)
@@ -26,6 +36,7 @@ async function open({ client, clock }: Call): Promise<Transactions> {
     id: state.transactionalId,
     state: state.transactionState,
     producerId: String(state.producerId),
+    start: startOf(state),
     ageMs: Math.max(0, Math.round(clock.wallMs() - state.transactionStartTimeMs)),
     timeoutMs: state.transactionTimeoutMs,
     partitions: partitionsOf(state).map((partition) => {
@@ -57,11 +68,17 @@ export const TRANSACTIONS = [
     method: 'POST',
     path: '/api/transactions/abort',
     doc: 'Aborts an open transaction in all its partitions, by fencing its producer.',
-    fields: { id: required('string', 'The transactional id.') },
+    fields: {
+      id: required('string', 'The transactional id.'),
+      start: shownField('string', 'The `start` of the transaction.'),
+    },
     returns: Done,
-    run: async ({ client }, { id }) => {
+    run: async ({ client }, { id, start }) => {
       const state = await transactionInfo(client, id)
-      if (state?.transactionState !== 'Ongoing') throw new HttpError(404, `${id} has no open transaction any more.`)
+      const isOpen = state?.transactionState === 'Ongoing'
+      const next = isOpen ? `, and ${id} has begun another` : ''
+      checkShown(start, isOpen ? startOf(state) : undefined, `This transaction has ended${next}.`)
+      if (!isOpen) throw new HttpError(404, `${id} has no open transaction any more.`)
       await fenceProducer(client, state)
       return {}
     },

@@ -68,7 +68,8 @@ async function run({ path, topic = '', input, login, mechanism }: RouteRequest):
   const controller = () => sessions.clientOf(login, 'controller').then(controllerView)
   const registry = hasRegistry ? parentRegistry() : undefined
   const serdes = serdesOf(formats, registry?.lookup)
-  const call = { client, topic, registry, serdes, clock: target.system.clock, controller }
+  const topicId = input.topicId as string | undefined
+  const call = { client, topic, topicId, registry, serdes, clock: target.system.clock, controller }
   try {
     return await answer(await ENDPOINTS.find((each) => each.readsAll && each.path === path)!.run(call, input, {}))
   } catch (error) {

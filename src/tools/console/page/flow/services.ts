@@ -21,8 +21,9 @@ function boxOf(kind: 'client' | 'group', ids: readonly string[]): Box {
   return { key: boxKey(kind, name), kind, name, label: ids.length > 1 ? serviceName(name) : name }
 }
 
-/** A client id that writes all that its own groups read is mostly a library's default, which several programs share. */
-function isShared({ topics, writes, reads }: Flow, service: string, groups: readonly Group[]): boolean {
+/** Several programs share a library's default id, and mostly also an id that writes all that its own groups read. */
+function isShared({ topics, writes, reads, defaultIds }: Flow, service: string, groups: readonly Group[]): boolean {
+  if (defaultIds.includes(service)) return true
   const written = new Set(writes.flatMap(({ clientId, topic }) => (serviceName(clientId) === service ? topic : [])))
   const empty = new Set(topics.flatMap(({ name, total }) => (total === 0 ? name : [])))
   const read = reads.filter(

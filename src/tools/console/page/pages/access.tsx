@@ -1,10 +1,12 @@
 import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
 import type { Acl, Quota, User } from '../../answers.ts'
 import { withQuery } from '../address.ts'
 import { call, useAbout, useLoad } from '../api.ts'
-import { Action } from '../parts/action.tsx'
+import { counted } from '../format.ts'
+import { Action, ActionDialog, DialogButton } from '../parts/action.tsx'
 import { Input, Select, type Values } from '../parts/fields.tsx'
-import { Heading, Section, Show } from '../parts/layout.tsx'
+import { Heading, Notice, Section, Show } from '../parts/layout.tsx'
 import { Status } from '../parts/status.tsx'
 import { type Column, Table } from '../parts/table.tsx'
 
@@ -50,7 +52,7 @@ const removal = <Row,>(
 
 function Acls() {
   const loaded = useLoad<Acl[]>('acls')
-  const add = (values: Values) => call('POST', 'acls', values).then(() => 'The ACL is added.')
+  const add = (values: Values) => call('POST', 'acls', values).then(() => `The ACL of ${values.principal} is added.`)
   const action = loaded.data && (
     <Action label="Add ACL" title="Add an ACL" confirm="Add" isWide run={add}>
       <div class="row">
@@ -96,7 +98,8 @@ function Acls() {
               },
               { name: 'Host', style: 'minor', cell: ({ host }) => host },
               removal(
-                ({ principal, permission, operation }) => `${permission} ${operation} of ${principal}`,
+                ({ principal, permission, operation, resourceType, patternType, resourceName, host }) =>
+                  `${permission} ${operation} of ${principal} on ${resourceType}${patternType === 'PREFIXED' ? ' prefix' : ''} ${resourceName}${host === '*' ? '' : ` from ${host}`}`,
                 (acl) => withQuery('acls', acl),
               ),
             ]}
@@ -116,15 +119,57 @@ const OldLogins = () => (
   </p>
 )
 
+/** Counts the ACLs of a user. There are none without an authorizer. */
+function useAclCount(name: string): number {
+  const { data = [] } = useLoad<Acl[]>('acls', { once: true })
+  return data.filter(({ principal }) => principal === `User:${name}`).length
+}
+
+function UserRemoval({ name }: { name: string }) {
+  const acls = useAclCount(name)
+  return (
+    <>
+      {useAbout().user === name && <Notice tone="bad">This is your own account. You will be logged out.</Notice>}
+      <OldLogins />
+      {acls > 0 && (
+        <Notice>
+          User:{name} keeps {counted(acls, 'ACL')}, and a new user of this name inherits {acls === 1 ? 'it' : 'them'}.
+          Remove {acls === 1 ? 'it' : 'them'} under ACLs.
+        </Notice>
+      )}
+    </>
+  )
+}
+
+const SET_PASSWORD = 'Create a user, or change its password'
+
+function SetPassword({ users }: { users: readonly User[] }) {
+  const [name, setName] = useState('')
+  const acls = useAclCount(name)
+  const exists = users.some((one) => one.name === name)
+  const run = ({ password }: Values) =>
+    call('POST', 'users', { name, password, exists }).then(() => `The password of ${name} is set.`)
+  return (
+    <ActionDialog title={SET_PASSWORD} confirm="Set password" run={run}>
+      <Input label="Name" name="name" required onChange={setName} />
+      <Input label="Password" name="password" type="password" required />
+      {exists && <Notice>User {name} exists, and its password is replaced.</Notice>}
+      {exists && <OldLogins />}
+      {!exists && acls > 0 && (
+        <Notice>
+          The new user inherits {counted(acls, 'ACL')} of User:{name}.
+        </Notice>
+      )}
+    </ActionDialog>
+  )
+}
+
 function Users() {
   const loaded = useLoad<User[]>('users')
-  const set = (values: Values) => call('POST', 'users', values).then(() => `The password of ${values.name} is set.`)
   const action = loaded.data && (
-    <Action label="Set password" title="Create a user, or change its password" run={set}>
-      <Input label="Name" name="name" required />
-      <Input label="Password" name="password" type="password" required />
-      <OldLogins />
-    </Action>
+    <DialogButton label="Set password" title={SET_PASSWORD}>
+      <SetPassword users={loaded.data} />
+    </DialogButton>
   )
   return (
     <Section title="SCRAM users" actions={action}>
@@ -141,7 +186,7 @@ function Users() {
               removal(
                 ({ name }) => `user ${name}`,
                 ({ name }) => withQuery('users', { name }),
-                () => <OldLogins />,
+                ({ name }) => <UserRemoval name={name} />,
               ),
             ]}
           />
@@ -151,10 +196,20 @@ function Users() {
   )
 }
 
+function quotaName({ key, user, clientId, ip }: Omit<Quota, 'value'>): string {
+  const parts = Object.entries({ user, client: clientId, address: ip }).filter(([, name]) => name !== null)
+  return `${key} of ${parts.map((part) => part.join(' ')).join(' and ')}`
+}
+
 function Quotas() {
   const loaded = useLoad<Quota[]>('quotas')
-  const set = (values: Values) =>
-    call('POST', 'quotas', { ...values, value: Number(values.value) }).then(() => `${values.key} is set.`)
+  const set = async (values: Values) => {
+    const { user = null, clientId = null, ip = null, key = '' } = values
+    const name = quotaName({ user, clientId, ip, key })
+    const was = String(loaded.data?.find((one) => quotaName(one) === name)?.value ?? '')
+    await call('POST', 'quotas', { ...values, value: Number(values.value), was })
+    return `${name} is set.`
+  }
   const action = loaded.data && (
     <Action label="Set quota" title="Set a quota" isWide run={set}>
       <p>
@@ -186,10 +241,7 @@ function Quotas() {
               { name: 'IP address', cell: ({ ip }) => ip ?? '–' },
               { name: 'Quota', style: 'fill mono', cell: ({ key }) => key },
               { name: 'Value', style: 'number', cell: ({ value }) => value.toLocaleString('en-US') },
-              removal(
-                ({ key }) => key,
-                (quota) => withQuery('quotas', { ...quota, value: undefined }),
-              ),
+              removal<Quota>(quotaName, ({ value, ...quota }) => withQuery('quotas', { ...quota, was: value })),
             ]}
           />
         )}

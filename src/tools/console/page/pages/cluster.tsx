@@ -5,7 +5,7 @@ import { clockTime, count, counted, size } from '../format.ts'
 import { Facts, Heading, Section, Show, Unchecked } from '../parts/layout.tsx'
 import { NodeButtons } from '../parts/node-buttons.tsx'
 import { lacksController, useWatched } from '../parts/state-line.tsx'
-import { HealthStatus, Status } from '../parts/status.tsx'
+import { ClusterStatus, HealthStatus, Status } from '../parts/status.tsx'
 import { numbers, Table } from '../parts/table.tsx'
 import { ClusterDisks } from './cluster-disks.tsx'
 
@@ -147,9 +147,9 @@ const Reassignments = ({ reassignments }: Cluster) => (
 
 const NodeStatus = ({ isUp, isSilent }: { isUp: boolean; isSilent: boolean | undefined }) =>
   isSilent ? (
-    <Status tone="warn">No answer</Status>
+    <ClusterStatus tone="warn">No answer</ClusterStatus>
   ) : (
-    <Status tone={isUp ? 'good' : 'bad'}>{isUp ? 'Up' : 'Down'}</Status>
+    <ClusterStatus tone={isUp ? 'good' : 'bad'}>{isUp ? 'Up' : 'Down'}</ClusterStatus>
   )
 
 interface NodesProps {
@@ -160,9 +160,10 @@ interface NodesProps {
 }
 
 function Nodes({ nodes, state, controllerId, isCurrent }: NodesProps) {
+  const { stalled } = useAbout()
   const statusOf = (node: Node) =>
-    isUp(node, state) && node.id === state?.steppedBack ? (
-      <Status tone="warn">Demoted</Status>
+    isUp(node, state) && (node.id === state?.steppedBack || stalled.includes(node.id)) ? (
+      <Status tone="warn">{stalled.includes(node.id) ? 'Stalled' : 'Demoted'}</Status>
     ) : (
       <NodeStatus isUp={isUp(node, state)} isSilent={state?.silent.includes(node.id)} />
     )

@@ -1,13 +1,12 @@
 import { useState } from 'preact/hooks'
-import { call, reloadAll, useAbout, useLoad } from '../api.ts'
+import { call, useAbout, useLoad } from '../api.ts'
 import { clockTime, count, dateTime, duration } from '../format.ts'
-import { Action } from '../parts/action.tsx'
+import { Action, ActionDialog, DialogButton, InstantButton } from '../parts/action.tsx'
 import { Checkbox, Input, numberOf, Select, type Values } from '../parts/fields.tsx'
 import { Empty, Heading, Section, Show } from '../parts/layout.tsx'
 import { NodeButtons } from '../parts/node-buttons.tsx'
 import { NOTICEABLE_MS } from '../parts/state-line.tsx'
 import { Table } from '../parts/table.tsx'
-import { toast, toastError } from '../parts/toasts.tsx'
 
 interface Fault {
   readonly id: number
@@ -49,19 +48,29 @@ export function ControlsPage() {
   )
 }
 
+/** The page may not show yet that the fault is on. */
+async function switchOn(description: string, fault: object): Promise<void> {
+  const faults = await call<Fault[]>('GET', 'controls/faults')
+  if (!faults.some((one) => one.description === description)) await call('POST', 'controls/faults', fault)
+}
+
 function Faults() {
   const loaded = useLoad<Fault[]>('controls/faults')
   const { isReadOnly } = useAbout()
-  const act = (request: Promise<unknown>, done: string) => request.then(() => toast(done), toastError).then(reloadAll)
-  const remove = ({ id }: Fault) => act(call('DELETE', `controls/faults/${id}`), 'The fault is removed.')
+  const remove = ({ id }: Fault) => call('DELETE', `controls/faults/${id}`).then(() => 'The fault is removed.')
   const removal = (fault: Fault) =>
     !isReadOnly && (
-      <button type="button" class="quiet" onClick={() => remove(fault)}>
+      <InstantButton class="quiet" run={() => remove(fault)}>
         Remove
-      </button>
+      </InstantButton>
     )
+  const add = (
+    <DialogButton label="Add fault" title="Add a fault">
+      <AddFault />
+    </DialogButton>
+  )
   return (
-    <Section title="Faults" actions={<AddFault />}>
+    <Section title="Faults" actions={add}>
       <Show loaded={loaded}>
         {(faults) => (
           <>
@@ -69,12 +78,11 @@ function Faults() {
               <div class="card switches">
                 {COMMON_FAULTS.map(([label, description, fault]) => {
                   const active = faults.find((each) => each.description === description)
-                  const flip = () =>
-                    active ? remove(active) : act(call('POST', 'controls/faults', fault), `${label}.`)
+                  const flip = () => (active ? remove(active) : switchOn(description, fault).then(() => `${label}.`))
                   return (
-                    <button key={label} type="button" role="switch" aria-checked={active !== undefined} onClick={flip}>
+                    <InstantButton key={label} role="switch" aria-checked={active !== undefined} run={flip}>
                       {label}
-                    </button>
+                    </InstantButton>
                   )
                 })}
               </div>
@@ -106,7 +114,7 @@ function AddFault() {
   }
   const effects = { error: 'Answer with an error', delay: 'Answer late', disconnect: 'Close the connection' }
   return (
-    <Action label="Add fault" title="Add a fault" confirm="Add" isWide run={run}>
+    <ActionDialog title="Add a fault" confirm="Add" isWide run={run}>
       <div class="row">
         <Input label="API" name="api" initial="Produce" required />
         <Select label="Effect" name="effect" options={effects} initial={effect} onChange={setEffect} />
@@ -118,7 +126,7 @@ function AddFault() {
         <Input label="Client id" name="clientId" hint="all" />
         <Input label="Number of requests" name="times" type="number" min={1} hint="until removed" />
       </div>
-    </Action>
+    </ActionDialog>
   )
 }
 

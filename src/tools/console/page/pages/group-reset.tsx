@@ -1,50 +1,45 @@
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import type { Group, Reset } from '../../answers.ts'
 import { withQuery } from '../address.ts'
 import { call, useLoad } from '../api.ts'
-import { count, counted } from '../format.ts'
-import { Action } from '../parts/action.tsx'
-import { Input, Select, type Values } from '../parts/fields.tsx'
+import { count, counted, dateTime, parseTime } from '../format.ts'
+import { ActionDialog, DialogButton } from '../parts/action.tsx'
+import { Input, Select } from '../parts/fields.tsx'
 import { Notice, Show } from '../parts/layout.tsx'
 import { Table } from '../parts/table.tsx'
 
 const ALL = 'All partitions'
+const TIME_HINT = dateTime(Date.now())
 const TARGETS = { earliest: 'Earliest', latest: 'Latest', time: 'A time', offset: 'An offset', shift: 'Shift by' }
-
-export function ResetOffsets({ group }: { group: Group }) {
-  const run = async ({ previewed }: Values) => {
-    if (previewed === undefined) throw new Error('There is no preview yet: choose where the group continues.')
-    const changes: Reset['changes'] = JSON.parse(previewed)
-    await call('POST', 'group/offsets', { id: group.id, offsets: changes })
-    return `Reset the offsets of ${counted(changes.length, 'partition')}.`
-  }
-  return (
-    <Action
-      label="Reset offsets"
-      title={`Reset the offsets of ${group.id}`}
-      confirm="Reset"
-      style="primary"
-      isWide
-      isBlocked={group.members.length > 0}
-      run={run}
-    >
-      <Preview {...group} />
-    </Action>
-  )
+const INPUTS: Readonly<Record<string, { label: string; type?: 'number'; hint?: string }>> = {
+  time: { label: 'Local time', hint: TIME_HINT },
+  offset: { label: 'Offset', type: 'number' },
+  shift: { label: 'Offsets; negative goes back', type: 'number' },
 }
 
-/**
- * Shows a preview of an offset reset. The form submits the previewed offsets, so that exactly what was shown is
- * committed.
- */
-function Preview({ id, members, partitions }: Group) {
+export const ResetOffsets = ({ group }: { group: Group }) => (
+  <DialogButton label="Reset offsets" title={`Reset the offsets of ${group.id}`} style="primary">
+    <ResetDialog {...group} />
+  </DialogButton>
+)
+
+/** Members block no change here: a broker in development first removes those whose processes have ended. */
+export const MembersNotice = ({ members, action }: Pick<Group, 'members'> & { action: string }) =>
+  members.length > 0 ? (
+    <Notice>The group has members. Stop its consumers before you {action}, if they still run.</Notice>
+  ) : null
+
+/** Commits exactly the offsets of the preview. When the group's commits move, it loads the preview anew. */
+function ResetDialog(group: Group) {
+  const { id, partitions } = group
+  const { members, commits } = useLoad<Group>(withQuery('group', { id })).data ?? group
   const names = [...new Set(partitions.map((one) => one.topic))]
   const [topic, setTopic] = useState(names.length === 1 ? names[0]! : '')
   const [partition, setPartition] = useState('')
   const [to, setTarget] = useState('earliest')
   const [typed, setTyped] = useState('')
-  const needsValue = to !== 'earliest' && to !== 'latest'
-  const value = typed === '' ? undefined : to === 'time' ? new Date(typed).getTime() : typed
+  const needsValue = to in INPUTS
+  const value = to === 'time' ? parseTime(typed) : typed || undefined
   const path = withQuery('group/reset-preview', {
     id,
     topic: topic || undefined,
@@ -52,7 +47,17 @@ function Preview({ id, members, partitions }: Group) {
     to,
     value,
   })
-  const preview = useLoad<Reset>(needsValue && value === undefined ? null : path, { once: true })
+  const preview = useLoad<Reset>(needsValue && value === undefined ? null : path, { once: true, round: commits })
+  const [firstCommits, setFirstCommits] = useState(commits)
+  useEffect(() => setFirstCommits(commits), [path])
+  const run = async () => {
+    const offsets = preview.data!.changes.map(({ topicId, current, ...place }) => ({
+      ...place,
+      was: { topicId, committed: current },
+    }))
+    await call('POST', 'group/offsets', { id, offsets })
+    return `Reset the offsets of ${counted(offsets.length, 'partition')}.`
+  }
   const topics = Object.fromEntries([['', 'All topics'], ...names.map((name) => [name, name])])
   const indexes = partitions.flatMap((one) => (one.topic === topic ? String(one.partition) : []))
   const chooseTopic = (name: string) => {
@@ -64,8 +69,14 @@ function Preview({ id, members, partitions }: Group) {
     setTyped('')
   }
   return (
-    <>
-      {members.length > 0 && <Notice>The group has members. Stop its consumers before you reset its offsets.</Notice>}
+    <ActionDialog
+      title={`Reset the offsets of ${id}`}
+      confirm="Reset"
+      isWide
+      isBlocked={!preview.data?.changes.length}
+      run={run}
+    >
+      <MembersNotice members={members} action="reset its offsets" />
       <div class="row">
         <Select label="Topic" name="topic" options={topics} initial={topic} onChange={chooseTopic} />
         {topic !== '' && (
@@ -78,19 +89,14 @@ function Preview({ id, members, partitions }: Group) {
           />
         )}
         <Select label="Continue at" name="to" options={TARGETS} onChange={choose} />
-        {needsValue && (
-          <Input
-            key={to}
-            label={to === 'time' ? 'Local time' : to === 'shift' ? 'Offsets; negative goes back' : 'Offset'}
-            name="value"
-            type={to === 'time' ? 'datetime-local' : 'number'}
-            required
-            onChange={setTyped}
-          />
-        )}
+        {needsValue && <Input key={to} {...INPUTS[to]!} name="value" required onChange={setTyped} />}
       </div>
+      {typed !== '' && value === undefined && (
+        <p class="muted">Write the time as {TIME_HINT}, or only the time of today.</p>
+      )}
+      {commits !== firstCommits && <Notice>The group has committed other offsets, so this preview is new.</Notice>}
       {(!needsValue || value !== undefined) && <Show loaded={preview}>{(reset) => <Changes {...reset} />}</Show>}
-    </>
+    </ActionDialog>
   )
 }
 
@@ -102,7 +108,6 @@ function effect({ current, offset }: Reset['changes'][number]): string {
 
 const Changes = ({ changes, notes }: Reset) => (
   <>
-    <input type="hidden" name="previewed" value={JSON.stringify(changes)} />
     <Table
       label="Preview"
       rows={changes}

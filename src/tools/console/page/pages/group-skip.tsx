@@ -1,66 +1,179 @@
-import type { Group, NextRecords } from '../../answers.ts'
-import { change, topicLink, withQuery } from '../address.ts'
-import { call, useAbout, useLoad } from '../api.ts'
-import { count, time } from '../format.ts'
+import { useState } from 'preact/hooks'
+import type { Group, ShownRecord, Topic } from '../../answers.ts'
+import { change, topicLink } from '../address.ts'
+import { call, topicPath, useAbout, useLoad } from '../api.ts'
+import { count, counted, ranges, time } from '../format.ts'
 import { ActionDialog } from '../parts/action.tsx'
-import { Notice, Show, Unchecked } from '../parts/layout.tsx'
+import { Notice } from '../parts/layout.tsx'
+import { type Column, Table } from '../parts/table.tsx'
+import { DataLine } from '../records/data.tsx'
+import { Gaps } from '../records/outcome.tsx'
+import { placeOf, useSearch } from '../records/search.ts'
+import { MembersNotice } from './group-reset.tsx'
+
+/** librdkafka commits a record when it hands it out, so the record at which a handler fails may lie before the commit. */
+const BEFORE = 3
+const FIRST_ROWS = 10
 
 /**
- * A dialog that makes a consumer group skip its next record in one partition, by advancing the group's committed
- * offset.
+ * A dialog that moves a group past a record. No broker knows at which record a consumer fails, so the user chooses it.
  *
- * @param place the partition, such as `orders:0`. Where the group has no commit, its offset follows: `orders:0:42`
+ * @param place the partition and the offset at which the user has seen the group, such as `orders:0:42`
  */
 export function SkipRecord({ group, place }: { group: Group; place: string }) {
-  const { id, members } = group
-  const [topic = '', partition, offset] = place.split(':')
-  const { committed } = group.partitions.find((one) => one.topic === topic && String(one.partition) === partition) ?? {}
-  const loaded = useLoad<NextRecords>(withQuery('group/next-records', { id, topic, partition, offset }))
-  // The loaded list of records may be stale, so ignore records below the committed offset. Skipping a record commits
-  // the offset that follows it, so skipping such an old record could move the group backwards.
-  const record = loaded.data?.records.find(({ offset }) => offset >= (committed ?? 0))
+  const [name = '', index, seen] = place.split(':')
+  const partition = Number(index)
+  const now = group.partitions.find((one) => one.topic === name && one.partition === partition)?.committed ?? null
+  const [committed] = useState(now)
+  const position = seen === undefined ? committed : Number(seen)
+  const { data: topic, error } = useLoad<Topic>(topicPath(name), { once: true })
+  const at = Math.max(0, Math.min(position ?? 0, committed ?? Number.POSITIVE_INFINITY) - BEFORE)
+  const search = useSearch(topic, { from: 'offset', at, partition, headers: [] }, false, 0)
+  const [chosen, choose] = useState<number | undefined>(undefined)
+  const next = committed ?? Math.min(position ?? 0, chosen ?? Number.POSITIVE_INFINITY)
+  const dropped = search.progress.records.flatMap(({ offset }) =>
+    chosen !== undefined && offset >= next && offset <= chosen ? offset : [],
+  )
+  const hasMovedOn = now !== null && now > Math.min(position ?? -1, committed ?? Number.POSITIVE_INFINITY)
   const run = async () => {
-    const { partition, offset } = record!
-    await call('POST', 'group/offsets', { id, offsets: [{ topic, partition, offset: offset + 1 }] })
-    return `Group ${id} skips offset ${offset} of ${topic}-${partition}.`
+    const offsets = [{ topic: name, partition, offset: chosen! + 1, was: { topicId: topic!.id, committed } }]
+    await call('POST', 'group/offsets', { id: group.id, offsets })
+    return `Group ${group.id} skips ${offsetsText(dropped)} of ${name}-${partition}.`
   }
   if (useAbout().isReadOnly) return null
   return (
     <ActionDialog
-      label="Skip this record"
-      title={`Skip a record of ${topic}-${partition}`}
-      isBlocked={members.length > 0 || record === undefined}
+      title={`Skip a record of ${name}-${partition} for ${group.id}`}
+      confirm={dropped.length > 1 ? `Skip ${counted(dropped.length, 'record')}` : 'Skip this record'}
+      isWide
+      isBlocked={hasMovedOn || dropped.length === 0}
       run={run}
       onClose={() => change({ skip: undefined })}
     >
-      {members.length > 0 && <Notice>The group has members. Stop its consumers before you skip the record.</Notice>}
-      <Show loaded={loaded}>
-        {({ unchecked }) =>
-          record ? (
-            <p class="sentence">
-              The group reads{' '}
-              <a
-                href={topicLink(topic, {
-                  partition,
-                  from: 'offset',
-                  at: record.offset,
-                  record: `${partition}:${record.offset}`,
-                })}
-              >
-                the record at offset {count(record.offset)}
-              </a>{' '}
-              next, whose time is {time(record.timestamp)}. After the skip, the group continues at offset{' '}
-              {count(record.offset + 1)}. The record stays in the topic, and the other partitions do not change.
-            </p>
-          ) : unchecked.length > 0 ? (
-            <Unchecked unchecked={unchecked} />
-          ) : committed === null && offset === undefined ? (
-            <p>The group has no commit here, so its next record is unknown. Reset its offsets instead.</p>
+      {hasMovedOn ? (
+        <Notice>Already skipped or consumed: the group has moved on to offset {count(now)}.</Notice>
+      ) : (
+        <>
+          <MembersNotice members={group.members} action="skip a record" />
+          <p>
+            {committed === null
+              ? 'The group has no commit here.'
+              : `The group has committed offset ${count(committed)}.`}{' '}
+            Its consumer may fail at an earlier or a later record, so choose the record that its log names.
+          </p>
+          {error ? (
+            <Notice tone="bad">{error.message}</Notice>
           ) : (
-            <p>{group.isLagMissing ? 'The partition does not answer.' : 'No record waits in this partition.'}</p>
-          )
-        }
-      </Show>
+            <Candidates {...search} choice={{ topic: name, committed, chosen, dropped, choose }} />
+          )}
+          {chosen !== undefined && <Effect committed={committed} chosen={chosen} dropped={dropped} />}
+        </>
+      )}
     </ActionDialog>
   )
+}
+
+function Candidates({ progress, more, choice }: ReturnType<typeof useSearch> & { choice: Choosing }) {
+  const [shown, setShown] = useState(FIRST_ROWS)
+  const { records, state, error } = progress
+  const showLater = () => {
+    setShown(2 * shown)
+    if (state === 'paused' && 2 * shown > records.length) more()
+  }
+  return (
+    <>
+      {error && <Notice tone="bad">{error.message}</Notice>}
+      <Gaps {...progress} />
+      <div class="records choice">
+        <Table
+          label="Records around the commit"
+          rows={records.slice(0, shown)}
+          first={Number.POSITIVE_INFINITY}
+          keyOf={placeOf}
+          columns={columnsOf(choice)}
+          onRowClick={({ offset }) => choice.choose(offset)}
+          empty={state === 'done' ? 'No record waits in this partition.' : state === 'searching' && 'Loading…'}
+        />
+      </div>
+      {(records.length > shown || state === 'paused') && (
+        <p class="more">
+          <button type="button" onClick={showLater}>
+            Show later records
+          </button>
+        </p>
+      )}
+    </>
+  )
+}
+
+const offsetsText = (offsets: readonly number[]): string =>
+  `offset${offsets.length === 1 ? '' : 's'} ${ranges(offsets)}`
+
+interface Choice {
+  readonly committed: number | null
+  readonly chosen: number | undefined
+  readonly dropped: readonly number[]
+}
+
+type Choosing = Choice & { readonly topic: string; choose(offset: number): void }
+
+const Effect = ({ committed, chosen, dropped }: Choice) => (
+  <Notice>
+    {dropped.length === 0
+      ? 'The group has already committed this record, so there is nothing to skip. Restart its consumer, which then continues at the commit.'
+      : `The group continues at offset ${count(chosen! + 1)}, and will never get ${offsetsText(dropped)}${committed === null ? ', or any earlier record' : ''}. No record is deleted.`}
+  </Notice>
+)
+
+function columnsOf(choice: Choosing): Column<ShownRecord>[] {
+  const { topic, committed, chosen, dropped, choose } = choice
+  const tagOf = ({ offset }: ShownRecord) =>
+    dropped.includes(offset) ? (
+      <span class="tag bad">skipped</span>
+    ) : (
+      offset < (committed ?? 0) && <span class="tag">committed</span>
+    )
+  return [
+    {
+      name: 'Choice',
+      style: 'select unnamed',
+      cell: ({ offset }) => (
+        <label>
+          <input
+            type="radio"
+            name="offset"
+            aria-label={`Offset ${offset}`}
+            checked={offset === chosen}
+            onChange={() => choose(offset)}
+          />
+        </label>
+      ),
+    },
+    {
+      name: 'Offset',
+      style: 'number offset',
+      cell: (record) => (
+        <a
+          href={topicLink(topic, { record: placeOf(record) })}
+          target="_blank"
+          rel="noopener"
+          title={time(record.timestamp)}
+        >
+          {record.offset}
+        </a>
+      ),
+    },
+    { name: 'State', style: 'unnamed', cell: tagOf },
+    { name: 'Key', style: 'mono key', cell: ({ key }) => <DataLine data={key} /> },
+    {
+      name: 'Value',
+      style: 'mono fill',
+      cell: ({ value, transaction }) => (
+        <div class="line">
+          {transaction === 'aborted' && <span class="tag bad">aborted</span>}
+          <DataLine data={value} absent="tombstone" />
+        </div>
+      ),
+    },
+  ]
 }

@@ -16,7 +16,7 @@ export function Unconsumed({ group }: { group: Group }) {
   const { partitions, uncommittedTopics } = group
   const [first] = useState(uncommittedTopics[0] ?? partitions.find(({ lag }) => lag)?.topic)
   const { topic = first ?? partitions[0]?.topic } = useAddress().query
-  const loaded = useLoad<Topic>(topic === undefined ? null : topicPath(topic), { once: true })
+  const loaded = useLoad<Topic>(topic === undefined ? null : topicPath(topic))
   if (topic === undefined) return <Empty>The group has no offsets and no assignment.</Empty>
   const topics = [...new Set([...partitions.map((one) => one.topic), topic])]
   return (
@@ -31,12 +31,13 @@ export function Unconsumed({ group }: { group: Group }) {
           onChange={(topic) => change({ topic })}
         />
       </div>
-      <Show loaded={loaded}>{(found) => <List key={topic} group={group} topic={found} />}</Show>
+      <Show loaded={loaded}>{(found) => <List key={found.id} group={group} topic={found} />}</Show>
     </>
   )
 }
 
-function List({ group, topic: { name, partitions } }: { group: Group; topic: Topic }) {
+function List({ group, topic }: { group: Group; topic: Topic }) {
+  const { name, partitions } = topic
   const { record: place } = useAddress().query
   const [round, setRound] = useState(0)
   const again = () => setRound(round + 1)
@@ -49,7 +50,7 @@ function List({ group, topic: { name, partitions } }: { group: Group; topic: Top
     return { commits: new Map(places), atMs: Date.now() }
   }, [round])
   const after = Array.from(commits, (commit) => commit.join(':')).join() || undefined
-  const { progress, more } = useSearch(name, { from: 'oldest', after, headers: [] }, false, round)
+  const { progress, more } = useSearch(topic, { from: 'oldest', after, headers: [] }, false, round)
   const { records, state, error, leftOut } = progress
   const uncommitted = partitions.flatMap(({ partition }) => (commits.has(partition) ? [] : partition))
   const hasUncommitted = records.some(({ partition }) => uncommitted.includes(partition))
@@ -93,7 +94,7 @@ function List({ group, topic: { name, partitions } }: { group: Group; topic: Top
       )}
       {group.type === 'share' && <p class="muted">A share group may have acknowledged some of these out of order.</p>}
       {place !== undefined && (
-        <RecordDrawer topic={name} place={place} places={records.map(placeOf)} onWritten={again} />
+        <RecordDrawer topic={topic} place={place} places={records.map(placeOf)} onWritten={again} />
       )}
     </>
   )

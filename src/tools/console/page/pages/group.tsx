@@ -6,12 +6,12 @@ import { count, duration, ranges, time } from '../format.ts'
 import { Action } from '../parts/action.tsx'
 import { Empty, Facts, Heading, Section, Show, Unchecked, useTabs } from '../parts/layout.tsx'
 import { Plot, usePast } from '../parts/plot.tsx'
-import { useWatched } from '../parts/state-line.tsx'
 import { GroupStatus, named } from '../parts/status.tsx'
 import { numbers, Table } from '../parts/table.tsx'
 import { rebalanceLines } from '../rebalances.ts'
 import { ResetOffsets } from './group-reset.tsx'
 import { SkipRecord } from './group-skip.tsx'
+import { BlockingTransactions } from './group-transactions.tsx'
 import { Unconsumed } from './group-unconsumed.tsx'
 
 const SHOWN_EVENTS = 50
@@ -34,7 +34,7 @@ export function GroupPage() {
   const past = usePast({ group: id })
   const [tab, tabs] = useTabs(['State', 'Unconsumed'], { topic: undefined, sort: undefined })
   const remove = async () => {
-    await call('DELETE', path)
+    await call('DELETE', withQuery('group', { id, commits: loaded.data!.commits }))
     go(link('groups'))
     return `Group ${id} is deleted.`
   }
@@ -79,6 +79,7 @@ export function GroupPage() {
                   'Lag in time': isCurrent ? lagInTime(group, next) : '–',
                 }}
               />
+              <BlockingTransactions {...group} />
               {tabs}
               {tab === 'Unconsumed' ? (
                 <Unconsumed group={group} />
@@ -117,7 +118,7 @@ export function GroupPage() {
                   )}
                 </>
               )}
-              {skip !== undefined && <SkipRecord group={group} place={skip} />}
+              {skip !== undefined && <SkipRecord key={skip} group={group} place={skip} />}
             </>
           )
         }}
@@ -135,14 +136,10 @@ function lagInTime({ lag, isLagMissing }: Group, next: NextRecords | undefined):
   return `${isComplete ? '' : 'at least '}${duration(Math.max(...next.records.map(({ ageMs }) => ageMs)))}`
 }
 
-function GroupPartitions({ id, type, partitions, members, next }: Group & { next: NextRecords | undefined }) {
+function GroupPartitions({ type, partitions, members, next }: Group & { next: NextRecords | undefined }) {
   // Skipping a record is not offered for a share group. Such a group has no single next record, and its members can
   // reject a bad record themselves.
   const canSkip = !useAbout().isReadOnly && type !== 'share'
-  // A group with members is working on its next records, unless a finding says that it is stuck.
-  const stuck = useWatched().findings.data?.findings.filter((one) => one.kind === 'group-stuck' && one.groupId === id)
-  const isHeldUp = (topic: string, partition: number) =>
-    members.length === 0 || stuck?.some((one) => one.topic === topic && one.partition === partition)
   const readers = new Map<string, string[]>()
   for (const member of members)
     for (const { topic, partition } of member.partitions)
@@ -178,17 +175,16 @@ function GroupPartitions({ id, type, partitions, members, next }: Group & { next
         {
           name: 'Action',
           style: 'unnamed',
-          cell: ({ topic, partition, lag }) =>
+          cell: ({ topic, partition, committed, lag }) =>
             canSkip &&
-            Boolean(lag) &&
-            isHeldUp(topic, partition) && (
+            Boolean(lag) && (
               <button
                 type="button"
                 class="quiet"
-                title={`Skip the next record of ${topic}-${partition}`}
-                onClick={() => change({ skip: `${topic}:${partition}` })}
+                title={`Skip a record of ${topic}-${partition}`}
+                onClick={() => change({ skip: `${topic}:${partition}:${committed}` })}
               >
-                Skip<span class="minor"> this record</span>
+                Skip<span class="minor"> a record…</span>
               </button>
             ),
         },

@@ -8,7 +8,7 @@ import { count, counted } from '../format.ts'
 import { Facts, Heading, More, Section, Show, Unchecked } from '../parts/layout.tsx'
 import { Plot, usePast } from '../parts/plot.tsx'
 import { isWell, useWatched } from '../parts/state-line.tsx'
-import { named, Status } from '../parts/status.tsx'
+import { ClusterStatus, named, Status } from '../parts/status.tsx'
 import { isUp, UnhealthyPartitions } from './cluster.tsx'
 import { Connect } from './connect.tsx'
 import { GroupTable } from './groups.tsx'
@@ -47,9 +47,9 @@ export function OverviewPage() {
                 facts={{
                   Brokers: (
                     <a href={link('cluster')}>
-                      <Status tone={live < brokers.length ? 'bad' : 'good'}>
+                      <ClusterStatus tone={live < brokers.length ? 'bad' : 'good'}>
                         {`${count(fresh(cluster) ? live : null)} of ${brokers.length}`}
-                      </Status>
+                      </ClusterStatus>
                     </a>
                   ),
                   Topics: <a href={link('topics')}>{count(data.topics)}</a>,
@@ -166,7 +166,7 @@ function FindingList({ findings, unchecked, isWell }: Findings & { isWell: boole
                     {clientId !== null && <a href={clientLink(clientId)}>Client {named(clientId)}</a>}
                     {kind === 'group-stuck' && !isReadOnly && (
                       <a href={link('group', { id: groupId, skip: [topic, partition, offset ?? []].flat().join(':') })}>
-                        Skip this record
+                        Skip a record…
                       </a>
                     )}
                   </dd>

@@ -1,15 +1,15 @@
 import { useRef, useState } from 'preact/hooks'
-import type { SchemaVersion, Subject, Subjects, Topic } from '../../answers.ts'
+import type { Subject, Subjects, Topic } from '../../answers.ts'
 import { change, link, topicLink, useAddress, withQuery } from '../address.ts'
 import { topicPath, useAbout, useLoad } from '../api.ts'
 import { count } from '../format.ts'
 import { Select } from '../parts/fields.tsx'
-import { Empty, Facts, Heading, More, Show, useFilter } from '../parts/layout.tsx'
+import { Empty, Facts, Heading, More, Notice, Show, useFilter } from '../parts/layout.tsx'
 import { named } from '../parts/status.tsx'
 import { type Column, numbers, Table } from '../parts/table.tsx'
 import { Copy } from '../records/copy.tsx'
 import { topicOfSubject } from '../records/subjects.tsx'
-import { Delete, Register } from '../schemas/changes.tsx'
+import { Delete, Register, useVersion } from '../schemas/changes.tsx'
 import { Diff, textOf } from '../schemas/diff.tsx'
 
 const FIRST_SUBJECTS = 100
@@ -86,9 +86,6 @@ function SubjectList() {
   )
 }
 
-const useVersion = (name: string, version: string | number | undefined) =>
-  useLoad<SchemaVersion>(version ? withQuery('subject/version', { name, version }) : null, { once: true })
-
 export function SubjectPage() {
   const { name = '' } = useAddress().query
   const loaded = useLoad<Subject>(withQuery('subject', { name }))
@@ -97,7 +94,7 @@ export function SubjectPage() {
     <>
       <Heading title={named(name)} parent={['Schemas', link('schemas')]}>
         {loaded.data && <Delete {...loaded.data} />}
-        {latest && <Register subject={{ name, text: textOf(latest) }} />}
+        {latest && <Register subject={{ name, text: textOf(latest), version: latest.version }} />}
       </Heading>
       <Show loaded={loaded}>{(subject) => <Versions {...subject} />}</Show>
     </>
@@ -107,7 +104,9 @@ export function SubjectPage() {
 function Versions({ name, versions, compatibility }: Subject) {
   const options = versions.map(String)
   const { query } = useAddress()
-  const { right = options.at(-1)!, left = options[options.indexOf(right) - 1] } = query
+  const gone = [query.left, query.right].filter((one) => one && !options.includes(one))
+  const right = query.right && !gone.includes(query.right) ? query.right : options.at(-1)!
+  const left = query.left === undefined || gone.includes(query.left) ? options[options.indexOf(right) - 1] : query.left
   const [older, newer] = [useVersion(name, left), useVersion(name, right)]
   const topicName = topicOfSubject(name)
   const topic = useLoad<Topic>(topicName ? topicPath(topicName) : null).data
@@ -127,6 +126,11 @@ function Versions({ name, versions, compatibility }: Subject) {
           }),
         }}
       />
+      {gone.length > 0 && (
+        <Notice>
+          {name} has no version {gone.join(' or ')}, which may have been deleted. This is version {right}.
+        </Notice>
+      )}
       <div class="toolbar versions" key={`${left} ${right}`}>
         {versions.length > 1 && (
           <>

@@ -1,20 +1,29 @@
-import type { Config } from '../../answers.ts'
-import { go, link } from '../address.ts'
+import type { Config, Emptied, Topic } from '../../answers.ts'
+import { sum } from '../../sum.ts'
+import { go, link, withQuery } from '../address.ts'
 import { call, topicPath, useAbout } from '../api.ts'
+import { count, counted } from '../format.ts'
 import { Action } from '../parts/action.tsx'
 import { ConfigTable } from '../parts/config-table.tsx'
 import { Checkbox, Input, type Values } from '../parts/fields.tsx'
 import { Section } from '../parts/layout.tsx'
 
-export function TopicConfigs({ topic, isEditable }: { topic: string; isEditable: boolean }) {
+export function TopicConfigs(shown: Topic) {
+  const { name: topic, id: topicId, isInternal } = shown
+  const isEditable = !isInternal
   const path = topicPath(topic, '/configs')
   const edit = ({ name, value, isOwn, doc }: Config) => {
     const run = async (values: Values) => {
-      await call('POST', path, values.remove ? { name } : { name, value: values.value ?? '' })
-      return `${name} is ${values.remove ? 'the default again' : 'set'}.`
+      await call('POST', path, {
+        name,
+        value: values.remove ? undefined : (values.value ?? ''),
+        topicId,
+        was: value ?? '',
+      })
+      return `${name} of ${topic} is ${values.remove ? 'the default again' : 'set'}.`
     }
     return (
-      <Action label="Change" title={`Change ${name}`} style="quiet" run={run}>
+      <Action label="Change" title={`Change ${name} of ${topic}`} style="quiet" run={run}>
         {doc && <p>{doc.replace(/<\/?[a-z][^>]*>/g, '')}</p>}
         <Input label="Value" name="value" initial={value} />
         {isOwn && <Checkbox label="Use the default of the broker" name="remove" />}
@@ -24,18 +33,28 @@ export function TopicConfigs({ topic, isEditable }: { topic: string; isEditable:
   return (
     <>
       <ConfigTable path={path} action={(config) => isEditable && edit(config)} />
-      {isEditable && <Deletion topic={topic} />}
+      {isEditable && <Deletion {...shown} />}
     </>
   )
 }
 
-function Deletion({ topic }: { topic: string }) {
+function Deletion({ name: topic, id: topicId, partitions }: Topic) {
+  const offsets = sum(
+    partitions.map((one) =>
+      one.highWatermark === null || one.logStart === null ? null : one.highWatermark - one.logStart,
+    ),
+  )
   const empty = async () => {
-    await call('DELETE', topicPath(topic, '/records'))
-    return `All records of ${topic} are deleted.`
+    const ends = partitions
+      .flatMap((one) => (one.highWatermark === null ? [] : `${one.partition}:${one.highWatermark}`))
+      .join()
+    const { kept } = await call<Emptied>('DELETE', withQuery(topicPath(topic, '/records'), { topicId, ends }))
+    return kept === 0
+      ? `All records of ${topic} are deleted.`
+      : `The records of ${topic} are deleted, except for ${counted(kept, 'newer offset')}.`
   }
   const remove = async () => {
-    await call('DELETE', topicPath(topic))
+    await call('DELETE', withQuery(topicPath(topic), { topicId }))
     go(link('topics'))
     return `Topic ${topic} is deleted.`
   }
@@ -50,7 +69,10 @@ function Deletion({ topic }: { topic: string }) {
           isDestructive
           run={empty}
         >
-          <p>Deletes all records for good. The topic, its configuration and the offsets of groups stay.</p>
+          <p>
+            Deletes the {count(offsets)} offsets that the page has shown for good. Newer records, the topic, its
+            configuration and the offsets of groups stay.
+          </p>
         </Action>
         <Action label="Delete the topic" title={`Delete ${topic}`} style="danger" isDestructive run={remove}>
           <p>Deletes the topic with all its records for good.</p>

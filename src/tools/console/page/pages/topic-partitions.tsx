@@ -26,7 +26,11 @@ const lengthOf = ({ logStart, highWatermark, replicas }: Partition): number =>
 export function Partitions({ topic, atMs, isCurrent }: { topic: Topic; atMs: number | undefined; isCurrent: boolean }) {
   const { name, partitions, isInternal } = topic
   const grow = async (values: Values) => {
-    await call('POST', topicPath(name, '/partitions'), { count: numberOf(values.count) })
+    await call('POST', topicPath(name, '/partitions'), {
+      count: numberOf(values.count),
+      topicId: topic.id,
+      was: partitions.length,
+    })
     return `Topic ${name} has ${values.count} partitions.`
   }
   const written = isCurrent ? sum(partitions.map(({ highWatermark }) => highWatermark)) : null

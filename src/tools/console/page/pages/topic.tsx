@@ -27,20 +27,20 @@ export function TopicPage() {
   return (
     <>
       <Heading title={name} parent={['Topics', link('topics')]}>
-        {loaded.data?.isInternal === false && <Produce topic={name} onDone={searchAgain} />}
+        {loaded.data?.isInternal === false && <Produce topic={loaded.data} onDone={searchAgain} />}
       </Heading>
       <Show loaded={loaded}>
         {(topic) => (
           <>
             <TopicFacts {...topic} />
             {tabs}
-            {tab === 'Records' && <Records topic={name} round={round} searchAgain={searchAgain} />}
+            {tab === 'Records' && <Records key={topic.id} topic={topic} round={round} searchAgain={searchAgain} />}
             {tab === 'Partitions' && (
               <Partitions topic={topic} atMs={loaded.atMs} isCurrent={fresh(loaded) !== undefined} />
             )}
             {tab === 'Groups' && <TopicGroups topic={name} />}
             {tab === 'Clients' && <TopicClients topic={name} />}
-            {tab === 'Configuration' && <TopicConfigs topic={name} isEditable={loaded.data?.isInternal === false} />}
+            {tab === 'Configuration' && <TopicConfigs {...topic} />}
           </>
         )}
       </Show>

@@ -97,6 +97,7 @@ export function TopicsPage() {
             <Input label="Partitions" name="partitions" type="number" min={1} hint="default" />
             <Input label="Replication factor" name="replicationFactor" type="number" min={1} hint="default" />
           </div>
+          <Input label="Retention" name="retention" hint="default, or 12h, 7d or forever" />
           <Input label="Configs" name="configs" rows={3} hint="cleanup.policy=compact" />
         </Action>
       </Heading>
@@ -120,12 +121,38 @@ export function TopicsPage() {
   )
 }
 
-async function create({ name = '', partitions, replicationFactor, configs }: Values): Promise<string> {
+const UNIT_MS: Readonly<Record<string, number>> = {
+  ms: 1,
+  s: 1000,
+  m: 60_000,
+  min: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+}
+
+function retentionMsOf(text: string): string {
+  if (/^(forever|-1)$/i.test(text)) return '-1'
+  const [, number, unit = ''] = /^(\d+(?:\.\d+)?) ?(ms|s|m|min|h|d)$/.exec(text) ?? []
+  if (number === undefined) throw new Error(`Retention ${text}: write it as 90s, 12h, 7d or forever.`)
+  return String(Math.round(Number(number) * UNIT_MS[unit]!))
+}
+
+async function create({
+  name = '',
+  partitions,
+  replicationFactor,
+  retention,
+  configs: lines,
+}: Values): Promise<string> {
+  const configs = Object.fromEntries(pairsOf(lines).map(({ key, value }) => [key, value]))
+  if (retention !== undefined && 'retention.ms' in configs)
+    throw new Error('Give the retention once: in its field, or as retention.ms.')
+  if (retention !== undefined) configs['retention.ms'] = retentionMsOf(retention.trim())
   await call('POST', 'topics', {
     name: name.trim(),
     partitions: numberOf(partitions),
     replicationFactor: numberOf(replicationFactor),
-    configs: Object.fromEntries(pairsOf(configs).map(({ key, value }) => [key, value])),
+    configs,
   })
   go(topicLink(name.trim()))
   return `Topic ${name} is created.`

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { go, link, topicLink, useAddress } from '../address.ts'
-import { Input, Select, valuesOf } from '../parts/fields.tsx'
+import { Input, Select, useFormKey, valuesOf } from '../parts/fields.tsx'
 import { Empty, Heading } from '../parts/layout.tsx'
 import { TraceResult } from '../records/trace.tsx'
 
@@ -15,11 +15,12 @@ export function TracePage() {
   const { key, header, value, text, where, topic, place } = useAddress().query
   const wanted = { key, header, value, text, where, topic, place }
   const search = JSON.stringify(wanted)
+  const [formKey, onSubmit] = useFormKey(wanted)
   const [round, setRound] = useState(0)
   return (
     <>
       <Heading title="Trace" />
-      <TraceForm key={search} wanted={wanted} onSearch={() => setRound(round + 1)} />
+      <TraceForm key={formKey} wanted={wanted} onSubmit={onSubmit} onSearch={() => setRound(round + 1)} />
       {topic !== undefined && (
         <p class="sentence muted">
           The records with the key of{' '}
@@ -41,12 +42,19 @@ export function TracePage() {
   )
 }
 
-function TraceForm({ wanted, onSearch }: { wanted: Record<string, string | undefined>; onSearch(): void }) {
+interface TraceFormProps {
+  readonly wanted: Record<string, string | undefined>
+  onSubmit(fields: object): void
+  onSearch(): void
+}
+
+function TraceForm({ wanted, onSubmit, onSearch }: TraceFormProps) {
   const [by, setBy] = useState(Object.keys(WAYS).find((name) => wanted[name] !== undefined) ?? 'key')
   const submit = (event: SubmitEvent) => {
     event.preventDefault()
     const { key, header, value, text, where } = valuesOf(event.currentTarget as HTMLFormElement)
     const given = { key, header, value, text, where }
+    onSubmit(given)
     // A new address starts its search by itself.
     if (Object.entries(given).every(([name, one]) => one === wanted[name])) onSearch()
     else go(link('trace', given))
@@ -59,7 +67,7 @@ function TraceForm({ wanted, onSearch }: { wanted: Record<string, string | undef
       ) : (
         <>
           <Input label="Header name" name="header" hint="traceparent" initial={wanted.header} required />
-          <Input label="Value is" name="value" type="search" initial={wanted.value} />
+          <Input label="Value is" name="value" type="search" hint="any" initial={wanted.value} />
         </>
       )}
       <button type="submit">Search</button>

@@ -55,14 +55,17 @@ const HeldUp = ({ partitions }: Transaction) => (
   </ul>
 )
 
-function Abort({ id }: Transaction) {
+function Abort({ id, start, ageMs }: Transaction) {
   const run = async () => {
-    await call('POST', 'transactions/abort', { id })
+    await call('POST', 'transactions/abort', { id, start })
     return `The transaction of ${id} is aborted.`
   }
   return (
     <Action label="Abort" title={`Abort the transaction of ${id}`} style="quiet" isDestructive run={run}>
-      <p>Consumers with read_committed will skip its records. Its producer is fenced, and must start again.</p>
+      <p>
+        It has been open for {duration(ageMs)}. Consumers with read_committed will skip its records. Its producer is
+        fenced, and must start again.
+      </p>
     </Action>
   )
 }

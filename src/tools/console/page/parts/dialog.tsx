@@ -6,6 +6,8 @@ interface DialogProps {
   /** CSS class: `wide`, or `drawer` for a dialog at the right edge of the window. */
   readonly style?: string | undefined
   readonly children: ComponentChildren
+  /** Called for Escape. The dialog stays open if it returns true, unless the browser insists. */
+  keepsOpen?(): boolean
   onClose(): void
 }
 
@@ -13,7 +15,7 @@ interface DialogProps {
  * Shows a native modal dialog. The browser keeps the keyboard focus inside the dialog. On Escape, the browser closes
  * the dialog and restores the previous focus.
  */
-export function Dialog({ title, style, children, onClose }: DialogProps) {
+export function Dialog({ title, style, children, keepsOpen, onClose }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null)
   useLayoutEffect(() => {
     const element = dialog.current!
@@ -30,6 +32,7 @@ export function Dialog({ title, style, children, onClose }: DialogProps) {
       ref={dialog}
       class={style}
       aria-label={title}
+      onCancel={(event) => event.cancelable && keepsOpen?.() && event.preventDefault()}
       onClose={({ currentTarget }) => currentTarget.isConnected && onClose()}
     >
       <div class="heading">

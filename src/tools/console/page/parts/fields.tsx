@@ -1,5 +1,5 @@
 // Form field components. Each keeps its own state, so that reloading a page's data does not undo what the user types.
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 
 /** The values of a form's fields, by field name. Empty fields are left out. */
 export type Values = Readonly<Record<string, string | undefined>>
@@ -8,6 +8,18 @@ export const valuesOf = (form: HTMLFormElement): Values =>
   Object.fromEntries([...new FormData(form)].flatMap(([name, value]) => (value === '' ? [] : [[name, String(value)]])))
 
 export const numberOf = (text: string | undefined): number | undefined => (text ? Number(text) : undefined)
+
+/**
+ * Returns a key for a form whose fields are kept in the URL, and a function to call with the fields that it submits. The
+ * key changes only if the URL changes in another way. So a link or Back fills the form anew, and Enter keeps the focus.
+ */
+export function useFormKey(fields: object): [key: number, onSubmit: (fields: object) => void] {
+  const now = JSON.stringify(fields)
+  const state = useRef({ key: 0, shown: now, submitted: '' }).current
+  if (now !== state.shown)
+    Object.assign(state, { key: state.key + Number(now !== state.submitted), shown: now, submitted: '' })
+  return [state.key, (submitted) => Object.assign(state, { submitted: JSON.stringify(submitted) })]
+}
 
 interface FieldProps {
   readonly label: string
@@ -22,6 +34,8 @@ interface InputProps extends FieldProps {
   readonly required?: boolean
   readonly min?: number
   readonly step?: string
+  /** The id of its form, if it stands outside of it. */
+  readonly form?: string
   /** Turns the field into a text area with this number of lines. */
   readonly rows?: number
 }

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
-import { sentence } from '../../sentence.ts'
+import { capitalized, sentence } from '../../sentence.ts'
 import { change, changedLink, type Query, useAddress } from '../address.ts'
 import type { Loaded } from '../api.ts'
 import { clockTime, count } from '../format.ts'
@@ -64,15 +64,12 @@ export const More = ({ shown, total, onMore }: { shown: number; total: number; o
 export const Unchecked = ({ unchecked }: { unchecked: readonly string[] }) =>
   unchecked.length > 0 ? <p class="notice idle">{unchecked.map(sentence).join(' ')}</p> : null
 
-/**
- * Capitalizes a message that starts with a plain word. A message that starts with something like `localhost:9092` is
- * left unchanged.
- */
-const capitalized = (message: string): string => message.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase())
+/** While this is anywhere on the page, no mark is green. */
+export const InDoubt = () => <span class="in-doubt" hidden />
 
 /** Renders `children` with the data once it has loaded. Shows a notice if loading has failed or is slow. */
 export function Show<T>({ loaded, children }: { loaded: Loaded<T>; children(data: T): ComponentChildren }) {
-  const { data, error, atMs, isLate } = loaded
+  const { data, error, atMs, isLate, isOutdated } = loaded
   return (
     <>
       {error?.isOutage && (
@@ -84,7 +81,7 @@ export function Show<T>({ loaded, children }: { loaded: Loaded<T>; children(data
       {isLate && !error && atMs !== undefined && (
         <Notice>The cluster is slow to answer. This is the state of {clockTime(atMs)}.</Notice>
       )}
-      {(isLate || error?.isOutage) && <span class="in-doubt" hidden />}
+      {(isLate || isOutdated || error?.isOutage) && <InDoubt />}
       {error && !error.isOutage && <Empty>{error.message}</Empty>}
       {data !== undefined ? children(data) : !error && <p class="loading">Loading…</p>}
     </>

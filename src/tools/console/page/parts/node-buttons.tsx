@@ -1,8 +1,6 @@
-import { useState } from 'preact/hooks'
-import { call, reloadAll, useAbout, useLoad } from '../api.ts'
-import { Action } from './action.tsx'
+import { call, useAbout, useLoad } from '../api.ts'
+import { Action, InstantButton } from './action.tsx'
 import { Section } from './layout.tsx'
-import { toast, toastError } from './toasts.tsx'
 
 interface ControlledNode {
   readonly id: number
@@ -67,17 +65,10 @@ const CONTROLS = {
 
 function Control({ id, action }: { id: number; action: keyof typeof CONTROLS }) {
   const { label, outcome, style } = CONTROLS[action]
-  const [isBusy, setBusy] = useState(false)
-  const run = async () => {
-    if (isBusy) return
-    setBusy(true)
-    await call('POST', `controls/nodes/${id}/${action}`, {}).then(() => toast(`Node ${id} ${outcome}.`), toastError)
-    setBusy(false)
-    reloadAll()
-  }
+  const run = () => call('POST', `controls/nodes/${id}/${action}`, {}).then(() => `Node ${id} ${outcome}.`)
   return (
-    <button type="button" class={style} aria-disabled={isBusy} onClick={run}>
+    <InstantButton class={style} run={run}>
       {label} {id}
-    </button>
+    </InstantButton>
   )
 }

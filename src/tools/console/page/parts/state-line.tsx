@@ -3,7 +3,7 @@ import { createContext } from 'preact'
 import { useContext, useEffect, useRef } from 'preact/hooks'
 import type { About, Findings, State } from '../../answers.ts'
 import { link } from '../address.ts'
-import { fresh, type Loaded, reloadAll, useAbout, useLoad } from '../api.ts'
+import { fresh, type Loaded, reloadOutdated, useAbout, useLoad } from '../api.ts'
 import { counted, duration, nodesText } from '../format.ts'
 import { Status } from './status.tsx'
 
@@ -37,10 +37,12 @@ export function useWatch(): Watched {
   const state = useLoad<State>('state', { mostMs: MOST_STATE_MS })
   const findings = useLoad<Findings>('findings', { leastMs: LEAST_FINDINGS_MS })
   const { data, error } = state
-  const signature = error ? 'error' : data && JSON.stringify([data.down, data.troubles.map(({ kind }) => kind)])
+  const signature = error
+    ? 'error'
+    : data && JSON.stringify([data.down, data.silent, data.troubles.map(({ kind }) => kind)])
   const last = useRef(signature)
   useEffect(() => {
-    if (last.current !== undefined && last.current !== signature) reloadAll()
+    if (last.current !== undefined && last.current !== signature) reloadOutdated()
     last.current = signature
   }, [signature])
   return { state, findings }
@@ -130,11 +132,13 @@ function remarksOfControls({ faults, stalled, clockAheadMs, hasControls }: About
 
 export function StateLine() {
   const { state } = useWatched()
-  const remarks = [...remarksOfState(state), ...remarksOfControls(useAbout())]
+  const about = useAbout()
+  const remarks = [...remarksOfState(state), ...remarksOfControls(about)]
+  const isUndisturbed = about.faults.length + about.stalled.length === 0
   const tone = ['bad', 'warn'].find((each) => remarks.some((remark) => remark.tone === each)) ?? 'idle'
   const brokers = state.data?.brokers.length
   return (
-    <div class={`state-line ${tone} ${isWell(state) ? '' : 'in-doubt'}`} aria-live="polite">
+    <div class={`state-line ${tone} ${isWell(state) && isUndisturbed ? '' : 'in-doubt'}`} aria-live="polite">
       {remarks.length === 0 && (
         <a href={link('cluster')}>
           <Status tone="good">{brokers === 1 ? 'The broker is up.' : `All ${brokers} brokers are up.`}</Status>

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import type { Health } from '../../answers.ts'
+import { InDoubt } from './layout.tsx'
 
 type Tone = 'good' | 'warn' | 'bad' | 'idle'
 
@@ -17,8 +18,16 @@ const HEALTH: Readonly<Record<Health, readonly [Tone, string]>> = {
 
 export const healthRank = (health: Health): number => Object.keys(HEALTH).indexOf(health)
 
+/** The state of a node or a partition. Trouble here keeps all other marks from being green, whichever data is newer. */
+export const ClusterStatus = ({ tone, children }: { tone: Tone; children: ComponentChildren }) => (
+  <Status tone={tone}>
+    {children}
+    {tone !== 'good' && <InDoubt />}
+  </Status>
+)
+
 export const HealthStatus = ({ health }: { health: Health }) => (
-  <Status tone={HEALTH[health][0]}>{HEALTH[health][1]}</Status>
+  <ClusterStatus tone={HEALTH[health][0]}>{HEALTH[health][1]}</ClusterStatus>
 )
 
 const GROUP_TONES: Readonly<Record<string, Tone>> = { Stable: 'good', Empty: 'idle', Dead: 'idle' }

@@ -1,8 +1,7 @@
 // Defines the columns of the table of records, and the controls with which the user adds columns for fields and headers.
 import type { Mark, ShownRecord } from '../../answers.ts'
 import { change, changedLink, useAddress } from '../address.ts'
-import { time } from '../format.ts'
-import { Input, valuesOf } from '../parts/fields.tsx'
+import { ranges, time } from '../format.ts'
 import { named } from '../parts/status.tsx'
 import type { Column } from '../parts/table.tsx'
 import { AbsentFields } from './absent-fields.tsx'
@@ -51,19 +50,6 @@ const fieldColumn = (field: string, index: number): Column<ShownRecord> => ({
     ),
 })
 
-/** The input for the fields that are shown as columns. They are kept in the URL parameter `columns`. */
-export function FieldChoice({ chosen }: { chosen: string | undefined }) {
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault()
-    change({ columns: valuesOf(event.currentTarget as HTMLFormElement).columns })
-  }
-  return (
-    <form class="field-choice" onSubmit={submit}>
-      <Input key={chosen} label="Columns" name="columns" hint="type, data.cents" initial={chosen} />
-    </form>
-  )
-}
-
 /** Names the chosen fields that no listed record has, since they may be misspelt. */
 export function EmptyColumns({ columns, records }: Progress) {
   const empty = columns.filter((_, index) => records.every(({ cells }) => cells[index] === null))
@@ -84,6 +70,11 @@ export const columnsWith = (headers: readonly string[], fields: readonly string[
         <div class="line">
           {record.transaction === 'aborted' && <span class="tag bad">aborted</span>}
           {record.transaction === 'unstable' && <span class="tag warn">not yet stable</span>}
+          {record.alsoIn && (
+            <span class="tag warn">
+              key also in partition{record.alsoIn.length > 1 && 's'} {ranges(record.alsoIn)}
+            </span>
+          )}
           <DataLine data={record.value} mark={markIn(record, 'value')} absent="tombstone" />
         </div>
         {record.marks

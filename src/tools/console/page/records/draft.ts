@@ -5,6 +5,7 @@ import { numberOf, pairsOf, type Values } from '../parts/fields.tsx'
 import { indentedText } from '../parts/json.ts'
 import { contentOf } from './bytes.ts'
 import { inOriginalOrder, type Kept } from './header-order.ts'
+import { withLineEndsOf } from './line-ends.ts'
 import { subjectOf } from './subjects.tsx'
 
 export type Part = 'key' | 'value'
@@ -163,9 +164,12 @@ const base64Of = (text: string): string =>
   btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(''))
 
 function editedFields(part: Part, now: DraftPart, initial: Draft): object {
-  const { text, format, version, message } = now
-  if (isRaw(format)) return { [part]: format === 'text' ? base64Of(text) : text.trim(), [`${part}Encoding`]: 'base64' }
+  const { format, version, message } = now
   const { original } = initial[part]
+  const stored =
+    original && !original.decoded && (format === 'text' || format === 'json') ? contentOf(original).text : ''
+  const text = withLineEndsOf(stored, now.text)
+  if (isRaw(format)) return { [part]: format === 'text' ? base64Of(text) : text.trim(), [`${part}Encoding`]: 'base64' }
   const { file, hasNoIndexes, type } = original?.decoded ?? {}
   const source = { [`${part}Original`]: { topic: initial.source, base64: original?.base64, isChanged: true } }
   // No field of a record can ask for the schema file of another topic, or for Protobuf without indexes.
@@ -186,16 +190,17 @@ function editedFields(part: Part, now: DraftPart, initial: Draft): object {
  * content that the dialog had when it opened.
  */
 export function recordOf(draft: Draft, initial: Draft, isTombstone: boolean): object {
-  const fieldsOf = (part: Part) => {
-    if (part === 'value' && isTombstone) return { value: null }
-    if (keepsBytes(draft[part], initial[part])) return bytesOf(part, initial[part].original ?? null)
-    return part === 'key' && draft.key.text === '' ? {} : editedFields(part, draft[part], initial)
-  }
   const linesOf = ({ headers }: Draft) => headers.split(/\r?\n/).filter((line) => line !== '')
   const headers = inOriginalOrder(linesOf(initial), linesOf(draft), draft.keptHeaders).flatMap<object>((header) =>
     typeof header === 'string' ? pairsOf(header) : { key: header.key, ...bytesOf('value', header.value) },
   )
-  return { ...fieldsOf('key'), ...fieldsOf('value'), headers, partition: numberOf(draft.partition) }
+  const value = isTombstone ? { value: null } : fieldsOf('value', draft.value, initial)
+  return { ...fieldsOf('key', draft.key, initial), ...value, headers, partition: numberOf(draft.partition) }
+}
+
+export function fieldsOf(part: Part, now: DraftPart, initial: Draft): object {
+  if (keepsBytes(now, initial[part])) return bytesOf(part, initial[part].original ?? null)
+  return part === 'key' && now.text === '' ? {} : editedFields(part, now, initial)
 }
 
 const bytesOf = (part: Part, data: Data | null) =>

@@ -43,7 +43,6 @@ export function PartFields(props: PartFieldsProps) {
   const shownExample = useRef<string | undefined>(undefined)
   const isTyped = useRef(first.text !== '' || first.original !== undefined)
   const { format, version, message } = encoding
-  useLayoutEffect(() => onChange?.({ format, version, message, text: typed }), [encoding, typed])
   const subject = subjectIn(format)
   const query = { part, ...(subject ? { subject } : { format }), version: numberOf(version), message: message || null }
   const path = topic === '' || isRaw(format) ? null : withQuery(topicPath(topic, '/example'), query)
@@ -51,6 +50,8 @@ export function PartFields(props: PartFieldsProps) {
   // Decided in the same render that replaces the field, or the example could replace what was typed in between.
   if (!isTyped.current) shownExample.current = data?.json ? indentedText(data.json) : undefined
   const example = shownExample.current
+  const now = isTyped.current ? typed : (example ?? typed)
+  useLayoutEffect(() => onChange?.({ format, version, message, text: now }), [encoding, now])
   const presetOf = (chosen: string): Encoding =>
     [first, proposed(proposal)].find((one) => one.format === chosen) ?? { format: chosen, version: '', message: '' }
   const name = part === 'key' ? 'Key' : 'Value'
@@ -69,9 +70,9 @@ export function PartFields(props: PartFieldsProps) {
         {...(rows > 1 && { rows })}
         hint={part === 'key' || first.original === null ? 'null' : ''}
         initial={text}
-        onChange={(now) => {
-          isTyped.current = now !== ''
-          setTyped(now)
+        onChange={(input) => {
+          isTyped.current = input !== ''
+          setTyped(input)
         }}
       />
       <Select

@@ -1,13 +1,26 @@
+import type { ComponentChildren } from 'preact'
 import { useRef, useState } from 'preact/hooks'
-import type { Proposals, ShownRecord, Written } from '../../answers.ts'
+import type { Placement, Proposals, ShownRecord, Written } from '../../answers.ts'
 import { withQuery } from '../address.ts'
 import { call, type Loaded, topicPath, useAbout, useLoad } from '../api.ts'
 import { counted } from '../format.ts'
-import { Action } from '../parts/action.tsx'
-import { Checkbox, Input, Select, type Values } from '../parts/fields.tsx'
+import { ActionDialog, DialogButton } from '../parts/action.tsx'
+import { Checkbox, Input, numberOf, Select, type Values } from '../parts/fields.tsx'
 import { Notice, Show } from '../parts/layout.tsx'
-import { type Draft, type DraftPart, draftOf, emptyDraft, filledIn, isComplete, keepsBytes, recordOf } from './draft.ts'
+import {
+  type Draft,
+  type DraftPart,
+  draftOf,
+  emptyDraft,
+  fieldsOf,
+  filledIn,
+  isComplete,
+  keepsBytes,
+  recordOf,
+} from './draft.ts'
 import { PartFields } from './part-fields.tsx'
+import { PlacementNote, usePlacement } from './placement.tsx'
+import type { TopicRef } from './search.ts'
 import { useSubjects } from './subjects.tsx'
 import { TargetTopic, targetOf, UncommittedNotice, useTargets } from './target.tsx'
 import { useViewFormats } from './view-formats.tsx'
@@ -24,118 +37,176 @@ const PROPOSALS_MS = 10_000
 export const writtenText = ({ topic, partition, offset }: Written): string =>
   `Written to ${topic}, partition ${partition}, offset ${offset}.`
 
-/** Holds the field values with which the produce dialog was opened. */
-type Initial = { current: Draft | undefined }
+export const MAY_BE_WRITTEN = 'The record may have been written.'
 
-type Begin = (subjects: readonly string[], proposals: Proposals | undefined) => Draft
-
-async function produce(topic: string, initial: Initial, values: Values): Promise<string> {
-  if (initial.current === undefined || values.valueFormat === undefined)
-    throw new Error('Nothing was written, since the fields are not loaded.')
-  const draft = filledIn(initial.current, values)
-  const record = recordOf(draft, initial.current, values.tombstone !== undefined)
-  const body = { record, acks: draft.acks, mayDrop: values.mayDrop !== undefined }
-  return writtenText(await call<Written>('POST', topicPath(topic, '/records'), body))
-}
-
-export function Produce({ topic, onDone }: { topic: string; onDone(): void }) {
-  const initial: Initial = useRef(undefined)
+export function Produce({ topic, onDone }: { topic: TopicRef; onDone(): void }) {
   // The form cannot be shown until the subjects and the formats are loaded. Poll them in the background, so that the
   // dialog opens without a delay.
   const subjects = useSubjects({ once: false })
-  const formats = useLoad<Proposals>(useAbout().isReadOnly ? null : topicPath(topic, '/formats'), {
+  const formats = useLoad<Proposals>(useAbout().isReadOnly ? null : topicPath(topic.name, '/formats'), {
     leastMs: PROPOSALS_MS,
   })
-  const run = async (values: Values) => {
-    if (values.valueFormat) lastDrafts.set(topic, filledIn(initial.current!, values))
-    const written = await produce(topic, initial, values)
-    onDone()
-    return written
-  }
-  const begin: Begin = (_, proposals) => lastDrafts.get(topic) ?? emptyDraft(proposals)
   return (
-    <Action label="Produce" title={`Produce a record to ${topic}`} style="primary" isWide run={run}>
-      <RecordFields topic={topic} loaded={subjects} formats={formats} begin={begin} initial={initial} />
-    </Action>
+    <DialogButton label="Produce" title={`Produce a record to ${topic.name}`} style="primary">
+      <ProduceDialog topic={topic} subjects={subjects} formats={formats} onDone={onDone} />
+    </DialogButton>
+  )
+}
+
+function ProduceDialog({
+  topic,
+  subjects,
+  formats,
+  onDone,
+}: { topic: TopicRef } & Pick<RecordDialogProps, 'subjects' | 'formats' | 'onDone'>) {
+  const ownSubjects = useSubjects()
+  const ownFormats = useLoad<Proposals>(formats.data ? null : topicPath(topic.name, '/formats'), { once: true })
+  return (
+    <RecordDialog
+      title={`Produce a record to ${topic.name}`}
+      to={topic}
+      subjects={subjects.data ? subjects : ownSubjects}
+      formats={formats.data ? formats : ownFormats}
+      begin={(_, proposals) => lastDrafts.get(topic.name) ?? emptyDraft(proposals)}
+      onSubmit={(draft) => lastDrafts.set(topic.name, draft)}
+      onDone={onDone}
+    />
   )
 }
 
 interface EditProps {
-  readonly topic: string
+  readonly topic: TopicRef
   readonly place: string
   onDone(): void
 }
 
-export function EditAndProduce({ topic, place, onDone }: EditProps) {
-  const initial: Initial = useRef(undefined)
+const EDIT = 'Produce a changed copy of this record'
+
+export const EditAndProduce = (props: EditProps) => (
+  <DialogButton label="Edit and produce" title={EDIT}>
+    <EditDialog {...props} />
+  </DialogButton>
+)
+
+function EditDialog({ topic, place, onDone }: EditProps) {
+  const query = { place, topicId: topic.id, view: 'all', ...useViewFormats() }
+  const loaded = useLoad<ShownRecord>(withQuery(topicPath(topic.name, '/record'), query), { once: true })
+  const targets = useTargets(topic.name)
+  const [chosen, choose] = useState<string | undefined>(undefined)
+  const record = loaded.data && isComplete(loaded.data) ? loaded.data : undefined
+  const home = record && targets?.homeOf(record)
+  const to = chosen ?? home ?? ''
+  const formats = useLoad<Proposals>(to ? topicPath(to, '/formats') : null, { once: true })
+  const way = { source: topic.name, target: home ?? '' }
+  return (
+    <RecordDialog
+      title={EDIT}
+      to={{ name: to, id: targets?.idOf(to) }}
+      subjects={useSubjects()}
+      formats={formats}
+      begin={record && targets && ((subjects, proposals) => draftOf(record, { ...way, subjects, proposals }))}
+      keyPartition={record && targets?.partitionOf(record, to)}
+      onDone={onDone}
+    >
+      <Show loaded={loaded}>
+        {() => {
+          if (!record)
+            return <Notice>This record is too large to edit here. Download it, and use odradek produce --json.</Notice>
+          if (!targets) return <p class="loading">Loading…</p>
+          return (
+            <>
+              <TargetTopic topic={way.target} topics={targets.topics} onChange={choose} />
+              <UncommittedNotice records={[record]} />
+            </>
+          )
+        }}
+      </Show>
+    </RecordDialog>
+  )
+}
+
+interface RecordDialogProps {
+  readonly title: string
+  /** The name is empty until the user has chosen a topic. */
+  readonly to: { readonly name: string; readonly id: string | undefined }
+  readonly subjects: Loaded<string[]>
+  readonly formats: Loaded<Proposals>
+  /** Returns the first content of the fields. Without it, the dialog has only its children. */
+  readonly begin: ((subjects: readonly string[], proposals: Proposals | undefined) => Draft) | undefined
+  /** The partition of the original key in `to`, if it is known. */
+  readonly keyPartition?: number | undefined
+  readonly children?: ComponentChildren
+  onSubmit?(draft: Draft): void
+  onDone(): void
+}
+
+function RecordDialog(props: RecordDialogProps) {
+  const { title, to, formats, begin, children } = props
+  const subjects = props.subjects.data ?? (props.subjects.error && [])
+  const first = useRef<Draft | undefined>(undefined)
+  const isWaiting = to.name !== '' && !formats.data && !formats.error
+  if (subjects && !isWaiting) first.current ??= begin?.(subjects, formats.data)
+  const initial = first.current
+  const [key, setKey] = useState<DraftPart | undefined>(undefined)
+  const [isTombstone, setTombstone] = useState(false)
+  const placement = usePlacement(to.name, initial && fieldsOf('key', key ?? initial.key, initial))
   const run = async (values: Values) => {
-    const written = await produce(targetOf(values.to), initial, values)
-    onDone()
-    return written
+    const draft = filledIn(initial!, values)
+    props.onSubmit?.(draft)
+    const record = recordOf(draft, initial!, values.tombstone !== undefined)
+    const body = { record, acks: draft.acks, mayDrop: values.mayDrop !== undefined, topicId: to.id }
+    const written = await call<Written>('POST', topicPath(targetOf(to.name || undefined), '/records'), body)
+    props.onDone()
+    return writtenText(written)
   }
   return (
-    <Action label="Edit and produce" title="Produce a changed copy of this record" confirm="Produce" isWide run={run}>
-      <EditFields topic={topic} place={place} initial={initial} />
-    </Action>
+    <ActionDialog
+      title={title}
+      confirm="Produce"
+      isWide
+      isBlocked={!initial || (isTombstone && placement === undefined)}
+      doubt={MAY_BE_WRITTEN}
+      run={run}
+      onInput={({ tombstone }) => setTombstone(tombstone !== undefined)}
+    >
+      {children}
+      {initial ? (
+        <RecordFields
+          topic={to.name}
+          draft={initial}
+          subjects={subjects ?? []}
+          formats={formats}
+          error={props.subjects.error ?? (formats.data ? undefined : formats.error)}
+          kept={keepsBytes(key ?? initial.key, initial.key) ? props.keyPartition : undefined}
+          placement={placement}
+          setKey={setKey}
+        />
+      ) : (
+        begin && <p class="loading">Loading…</p>
+      )}
+    </ActionDialog>
   )
 }
 
-function EditFields({ topic, place, initial }: { topic: string; place: string; initial: Initial }) {
-  const query = { place, view: 'all', ...useViewFormats() }
-  const loaded = useLoad<ShownRecord>(withQuery(topicPath(topic, '/record'), query), { once: true })
-  const targets = useTargets(topic)
-  const subjects = useSubjects()
-  const [chosen, choose] = useState<string | undefined>(undefined)
-  const home = loaded.data && targets?.homeOf(loaded.data)
-  const to = chosen ?? home
-  const formats = useLoad<Proposals>(to ? topicPath(to, '/formats') : null, { once: true })
-  return (
-    <Show loaded={loaded}>
-      {(record) => {
-        if (!isComplete(record))
-          return <Notice>This record is too large to edit here. Download it, and use odradek produce --json.</Notice>
-        if (!targets || home === undefined || to === undefined) return <p class="loading">Loading…</p>
-        return (
-          <>
-            <TargetTopic topic={home} topics={targets.topics} onChange={choose} />
-            <UncommittedNotice records={[record]} />
-            <RecordFields
-              topic={to}
-              loaded={subjects}
-              formats={formats}
-              begin={(names, proposals) => draftOf(record, { source: topic, target: home, subjects: names, proposals })}
-              initial={initial}
-              keyPartition={targets.partitionOf(record, to)}
-            />
-          </>
-        )
-      }}
-    </Show>
-  )
-}
-
-interface RecordFieldsProps {
+interface RecordFieldsProps extends Pick<RecordDialogProps, 'formats'> {
   readonly topic: string
-  readonly loaded: Loaded<string[]>
-  readonly formats: Loaded<Proposals>
-  readonly initial: Initial
-  /** The partition of the original key in `topic`, if it is known. */
-  readonly keyPartition?: number | undefined
-  readonly begin: Begin
+  readonly draft: Draft
+  readonly subjects: readonly string[]
+  readonly error: Error | undefined
+  /** The partition that a copy keeps, since its key is unchanged. */
+  readonly kept: number | undefined
+  readonly placement: Placement | null | undefined
+  setKey(key: DraftPart): void
 }
 
-function RecordFields({ topic, loaded, formats, begin, initial, keyPartition }: RecordFieldsProps) {
-  const subjects = loaded.data ?? (loaded.error && [])
-  const error = loaded.error ?? (formats.data ? undefined : formats.error)
-  const first = useRef<Draft | undefined>(undefined)
-  const [key, setKey] = useState<DraftPart | undefined>(undefined)
+function RecordFields({ topic, draft, subjects, formats, error, kept, placement, setKey }: RecordFieldsProps) {
   const [typedPartition, setTypedPartition] = useState<string | undefined>(undefined)
-  const isWaiting = first.current === undefined && topic !== '' && !formats.data && !formats.error
-  if (subjects === undefined || isWaiting) return <p class="loading">Loading…</p>
-  first.current ??= begin(subjects, formats.data)
-  initial.current = first.current
-  const draft = first.current
-  const kept = keepsBytes(key ?? draft.key, draft.key) ? keyPartition : undefined
+  const [choices, setChoices] = useState(0)
+  const partition = String(typedPartition ?? kept ?? draft.partition ?? '')
+  const choose = (chosen: number) => {
+    setTypedPartition(String(chosen))
+    setChoices(choices + 1)
+  }
   return (
     <>
       {error && <Notice>The console cannot tell whether this topic has a schema. {error.message}</Notice>}
@@ -165,18 +236,19 @@ function RecordFields({ topic, loaded, formats, begin, initial, keyPartition }: 
       )}
       <div class="row">
         <Input
-          key={kept}
+          key={`${kept} ${choices}`}
           label="Partition"
           name="partition"
           type="number"
           min={0}
           hint="by the key"
-          initial={typedPartition ?? kept ?? draft.partition}
+          initial={partition}
           onChange={setTypedPartition}
         />
         <Select label="Acks" name="acks" options={['all', 'leader']} initial={draft.acks} />
       </div>
       <Checkbox label="Tombstone: the value is null" name="tombstone" />
+      <PlacementNote placement={placement} chosen={numberOf(partition)} onChoose={choose} />
     </>
   )
 }

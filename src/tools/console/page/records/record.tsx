@@ -11,6 +11,7 @@ import { CutNote, DataLine, FullData } from './data.tsx'
 import { download } from './download.ts'
 import { EditAndProduce } from './produce.tsx'
 import { Replay } from './replay.tsx'
+import type { TopicRef } from './search.ts'
 import { RecordTrace } from './trace.tsx'
 import { useViewFormats } from './view-formats.tsx'
 import { utcTime, zoneAt } from './zone.ts'
@@ -23,7 +24,7 @@ const TRANSACTIONS = {
 const STEPS: Readonly<Record<string, number>> = { ArrowLeft: -1, ArrowRight: 1, ArrowUp: -1, ArrowDown: 1 }
 
 interface RecordProps {
-  readonly topic: string
+  readonly topic: TopicRef
   /** Partition and offset, such as 0:42. */
   readonly place: string
   onWritten(): void
@@ -43,7 +44,7 @@ export function RecordDrawer({ places, ...props }: RecordProps & { places: reado
     const onKey = (event: KeyboardEvent) => {
       const step = STEPS[event.key]
       if (step === undefined || event.altKey || event.ctrlKey || event.metaKey || event.shiftKey) return
-      if (document.querySelector('dialog.drawer dialog') || scrolls(event)) return
+      if (document.querySelector('dialog:not(.drawer)') || scrolls(event)) return
       event.preventDefault()
       move(step)
     }
@@ -56,7 +57,7 @@ export function RecordDrawer({ places, ...props }: RecordProps & { places: reado
     </button>
   )
   return (
-    <Dialog title={`Record of ${props.topic}`} style="drawer" onClose={close}>
+    <Dialog title={`Record of ${props.topic.name}`} style="drawer" onClose={close}>
       {at >= 0 && places.length > 1 && (
         <nav class="steps" aria-label="Records of the list">
           {stepButton(-1, '← Previous')}
@@ -84,8 +85,8 @@ function scrolls({ key, target }: KeyboardEvent): boolean {
 
 function WholeRecord({ topic, place, onWritten }: RecordProps) {
   const [wantsAll, setWantsAll] = useState(false)
-  const path = topicPath(topic, '/record')
-  const query = { place, ...useViewFormats() }
+  const path = topicPath(topic.name, '/record')
+  const query = { place, topicId: topic.id, ...useViewFormats() }
   const first = useLoad<ShownRecord>(withQuery(path, query), { once: true })
   const all = useLoad<ShownRecord>(wantsAll ? withQuery(path, { ...query, view: 'all' }) : null, { once: true })
   const showAll = wantsAll ? undefined : () => setWantsAll(true)
@@ -119,7 +120,7 @@ function WholeRecord({ topic, place, onWritten }: RecordProps) {
           <FullData name="Key" data={record.key} showAll={showAll} />
           <FullData name="Value" data={record.value} showAll={showAll} />
           {record.headerCount > 0 && <Headers {...record} showAll={showAll} />}
-          <RecordTrace topic={topic} place={place} hasKey={record.key !== null} />
+          <RecordTrace topic={topic.name} place={place} hasKey={record.key !== null} />
         </>
       )}
     </Show>

@@ -1,64 +1,63 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { ShownRecord } from '../../answers.ts'
-import { go, useAddress } from '../address.ts'
+import type { Config, ShownRecord, Topic } from '../../answers.ts'
+import { change, go, useAddress } from '../address.ts'
+import { topicPath, useLoad } from '../api.ts'
 import { count } from '../format.ts'
 import { numberOf } from '../parts/fields.tsx'
 import { Notice } from '../parts/layout.tsx'
 import { Status } from '../parts/status.tsx'
 import { type Column, Table } from '../parts/table.tsx'
-import { columnsWith, EmptyColumns, FieldChoice, HeaderChoice, recordLink, useHeaderColumns } from './columns.tsx'
+import { AllMatches } from './all-matches.tsx'
+import { columnsWith, EmptyColumns, HeaderChoice, recordLink, useHeaderColumns } from './columns.tsx'
 import { download } from './download.ts'
 import { emptyText, Gaps, summary } from './outcome.tsx'
 import { RecordDrawer } from './record.tsx'
 import { Replay } from './replay.tsx'
-import { type Criteria, isUncommitted, placeOf, useSearch } from './search.ts'
+import { type Criteria, isUncommitted, placeOf, stillIn, useSearch } from './search.ts'
 import { SearchForm } from './search-form.tsx'
 import { FormatChoice, useViewFormats } from './view-formats.tsx'
 
 interface RecordsProps {
-  readonly topic: string
+  readonly topic: Topic
   /** A counter that is incremented to run the same search again. */
   readonly round: number
   searchAgain(): void
 }
 
-export function Records({ topic, round, searchAgain }: RecordsProps) {
-  const { from = 'newest', at, partition, key, text, where, columns, live, record: place } = useAddress().query
-  const isLive = live !== undefined && from === 'newest'
-  const headers = useHeaderColumns()
-  const criteria: Criteria = {
-    from,
-    at: numberOf(at),
-    partition: numberOf(partition),
-    key,
-    text,
-    where,
-    headers,
-    columns,
-    ...useViewFormats(),
+function useCriteria(): { criteria: Criteria; isLive: boolean } {
+  const { from = 'newest', at, partition, key, text, where, columns, live, latest } = useAddress().query
+  const isLatest = latest !== undefined
+  const view = { headers: useHeaderColumns(), columns, ...useViewFormats() }
+  return {
+    criteria: { isLatest, from, at: numberOf(at), partition: numberOf(partition), key, text, where, ...view },
+    isLive: live !== undefined && from === 'newest' && !isLatest,
   }
-  const { progress, more, stop } = useSearch(topic, criteria, isLive, round)
+}
+
+export function Records({ topic, round, searchAgain }: RecordsProps) {
+  const place = useAddress().query.record
+  const { criteria, isLive } = useCriteria()
+  const { from, at, partition, key, text, where, headers, isLatest } = criteria
+  const { progress, scope, more, stop } = useSearch(topic, criteria, isLive, round)
   const { records, state, error, leftOut } = progress
-  const {
-    chosen,
-    deselect,
-    column: selection,
-  } = useSelection(records, JSON.stringify([from, at, partition, key, text, where, round]))
-  const isFiltered = key !== undefined || text !== undefined || where !== undefined
-  const saved = chosen.length > 0 ? chosen : records.filter((record) => !isUncommitted(record))
+  const search = JSON.stringify([from, at, partition, key, text, where, isLatest, round])
+  const { selected, deselect, column: selection } = useSelection(records, search)
+  const chosen = stillIn(topic, selected)
+  const isPartial = state !== 'done' && !isLive
+  const isReady = state !== 'failed' && (!isLatest || progress.latest?.remaining === 0)
+  const isFiltered = [key, text, where].some((one) => one !== undefined)
   const onReplayed = (written: readonly ShownRecord[], isComplete: boolean) => {
     deselect(written)
     if (isComplete) searchAgain()
   }
   return (
     <>
-      <SearchForm key={JSON.stringify(criteria)} criteria={criteria} isLive={isLive} onSearch={searchAgain} />
-      <div class="actions view-choices">
-        <FieldChoice chosen={columns} />
+      <SearchForm criteria={criteria} isLive={isLive} onSearch={searchAgain}>
+        <LatestSwitch topic={topic.name} isOn={isLatest === true} />
         <FormatChoice part="key" />
         <FormatChoice part="value" />
         <HeaderChoice known={progress.headerNames} chosen={headers} />
-      </div>
+      </SearchForm>
       {error && !error.isOutage && <Notice tone="bad">{error.message}</Notice>}
       <Gaps {...progress} />
       <EmptyColumns {...progress} />
@@ -90,16 +89,10 @@ export function Records({ topic, round, searchAgain }: RecordsProps) {
               onWritten={onReplayed}
             />
           )}
-          {saved.length > 0 && (
-            <button
-              type="button"
-              class="quiet"
-              onClick={() => download(topic, saved, chosen.length > 0 ? 0 : records.length - saved.length)}
-            >
-              Download {count(saved.length)}
-              {chosen.length > 0 ? ' selected' : saved.length < records.length && ' committed'}
-            </button>
+          {isReady && scope && (
+            <AllMatches key={JSON.stringify([scope, round])} topic={topic} scope={scope} isOffered={isPartial} />
           )}
+          {(chosen.length > 0 || !isPartial) && <Download topic={topic} records={records} chosen={chosen} />}
         </div>
       </div>
       <div class="records">
@@ -124,6 +117,35 @@ export function Records({ topic, round, searchAgain }: RecordsProps) {
         <RecordDrawer topic={topic} place={place} places={records.map(placeOf)} onWritten={searchAgain} />
       )}
     </>
+  )
+}
+
+function Download({ topic, records, chosen }: { topic: Topic } & Record<'records' | 'chosen', readonly ShownRecord[]>) {
+  const saved = chosen.length > 0 ? chosen : records.filter((record) => !isUncommitted(record))
+  const leftOut = chosen.length > 0 ? 0 : records.length - saved.length
+  if (saved.length === 0) return null
+  return (
+    <button type="button" class="quiet" onClick={() => download(topic, saved, leftOut)}>
+      Download {count(saved.length)}
+      {chosen.length > 0 ? ' selected' : leftOut > 0 && ' committed'}
+    </button>
+  )
+}
+
+/** A user who may not read the configs of a topic gets the switch in any case. */
+function LatestSwitch({ topic, isOn }: { topic: string; isOn: boolean }) {
+  const { data, error } = useLoad<Config[]>(topicPath(topic, '/configs'), { once: true })
+  const isCompacted = data?.some(({ name, value }) => name === 'cleanup.policy' && value?.includes('compact'))
+  if (!isOn && !isCompacted && !error) return null
+  return (
+    <button
+      type="button"
+      role="switch"
+      aria-checked={isOn}
+      onClick={() => change({ latest: isOn ? undefined : 1, live: undefined })}
+    >
+      Latest for each key
+    </button>
   )
 }
 
@@ -152,5 +174,5 @@ function useSelection(records: readonly ShownRecord[], search: string) {
   }
   const cell = (record: ShownRecord) => box(`Select offset ${record.offset} of partition ${record.partition}`, [record])
   const column: Column<ShownRecord> = { name: 'Selection', style: 'select', head: box('Select all', records), cell }
-  return { chosen: [...selected.values()], deselect, column }
+  return { selected: [...selected.values()], deselect, column }
 }

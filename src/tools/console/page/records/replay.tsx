@@ -2,16 +2,16 @@ import { useRef, useState } from 'preact/hooks'
 import type { ShownRecord, Written } from '../../answers.ts'
 import { type ApiError, call, topicPath } from '../api.ts'
 import { count, counted } from '../format.ts'
-import { Action } from '../parts/action.tsx'
+import { ActionDialog, DialogButton, type Steps } from '../parts/action.tsx'
 import type { Values } from '../parts/fields.tsx'
 import { Notice } from '../parts/layout.tsx'
-import { writtenText } from './produce.tsx'
-import { inLogOrder, placeOf } from './search.ts'
+import { MAY_BE_WRITTEN, writtenText } from './produce.tsx'
+import { inLogOrder, placeOf, type TopicRef } from './search.ts'
 import { subjectOf, useSubjects } from './subjects.tsx'
-import { EACH_HOME, TargetTopic, targetOf, UncommittedNotice, useTargets } from './target.tsx'
+import { EACH_HOME, type Targets, TargetTopic, targetOf, UncommittedNotice, useTargets } from './target.tsx'
 
 interface ReplayProps {
-  readonly topic: string
+  readonly topic: TopicRef
   readonly records: readonly ShownRecord[]
   readonly label: string
   readonly style?: string
@@ -22,8 +22,6 @@ interface ReplayProps {
   onWritten(records: readonly ShownRecord[], isComplete: boolean): void
 }
 
-type HomeOf = { current: (record: ShownRecord) => string }
-
 /** Returns a text such as "3 to orders, 2 to payments". */
 function countsText(topics: readonly string[], word: string): string {
   const counts = new Map<string, number>()
@@ -31,73 +29,78 @@ function countsText(topics: readonly string[], word: string): string {
   return Array.from(counts, ([topic, total]) => `${count(total)} ${word} ${topic || 'an unknown topic'}`).join(', ')
 }
 
+const titleOf = ({ topic, records }: ReplayProps): string =>
+  `Replay ${counted(records.length, 'record')} of ${topic.name}`
+
 /** A button and a dialog that produce the given records again, one after the other, in the order of their offsets. */
-export function Replay({ topic, records, label, style = '', onWritten }: ReplayProps) {
-  const [doneCount, setDoneCount] = useState<number | undefined>(undefined)
-  const homeOf: HomeOf = useRef(() => '')
-  const run = async (values: Values) => {
-    const chosen = targetOf(values.to)
-    const ordered = inLogOrder(records)
-    const written: Written[] = []
-    try {
-      for (const record of ordered) {
-        setDoneCount(written.length)
-        const to = chosen === EACH_HOME ? homeOf.current(record) : chosen
-        written.push(await call<Written>('POST', topicPath(topic, '/replay'), { place: placeOf(record), to }))
-      }
-    } catch (error) {
-      if (ordered.length === 1) throw error
-      const { partition, offset } = ordered[written.length]!
-      const doubt = (error as ApiError).isOutage ? ' That record may have been written.' : ''
-      throw new Error(
-        `${count(written.length)} of ${count(ordered.length)} records were written, and the others stay selected. ` +
-          `The replay stopped at offset ${offset} of partition ${partition}: ${(error as Error).message}${doubt}`,
+export const Replay = (props: ReplayProps) => (
+  <DialogButton label={props.label} title={titleOf(props)} style={props.style}>
+    <ReplayDialog {...props} />
+  </DialogButton>
+)
+
+function ReplayDialog(props: ReplayProps) {
+  const { topic, records, onWritten } = props
+  const targets = useTargets(topic.name)
+  // A second attempt continues behind the records that the first has written.
+  const written = useRef<Written[]>([]).current
+  const ordered = inLogOrder(records)
+  const writeRest = async (chosen: string, { signal, onProgress }: Steps) => {
+    for (const record of ordered.slice(written.length)) {
+      if (ordered.length > 1) onProgress(written.length, ordered.length)
+      if (signal.aborted) return
+      const to = chosen === EACH_HOME ? targets!.homeOf(record) : chosen
+      const shown = { topicId: topic.id, toId: targets!.idOf(to), timestamp: String(record.timestamp) }
+      // The request is not aborted, since only its answer tells whether the record was written.
+      written.push(
+        await call<Written>('POST', topicPath(topic.name, '/replay'), { place: placeOf(record), to, ...shown }),
       )
-    } finally {
-      setDoneCount(undefined)
-      onWritten(ordered.slice(0, written.length), written.length === ordered.length)
     }
-    if (written.length === 1) return writtenText(written[0]!)
-    if (chosen !== EACH_HOME) return `Written to ${chosen}: ${counted(written.length, 'record')}.`
-    const topics = written.map((one) => one.topic)
-    return `Written: ${countsText(topics, 'to')}.`
+  }
+  const run = async (values: Values, steps: Steps) => {
+    const chosen = targetOf(values.to)
+    const error = await writeRest(chosen, steps).catch((cause: ApiError) => cause)
+    const next = ordered[written.length]
+    onWritten(ordered.slice(0, written.length), next === undefined)
+    if (next === undefined) return resultOf(written)
+    if (error && ordered.length === 1) throw error
+    const reason = error
+      ? `The replay stopped at offset ${next.offset} of partition ${next.partition}: ${error.message}${error.isInDoubt ? ' That record may have been written.' : ''}`
+      : 'The replay is cancelled.'
+    throw new Error(
+      `${count(written.length)} of ${count(ordered.length)} records were written, and the others stay selected. ${reason}`,
+    )
   }
   return (
-    <Action
-      label={label}
-      title={`Replay ${counted(records.length, 'record')}`}
-      confirm="Replay"
-      style={style}
-      run={run}
-    >
+    <ActionDialog title={titleOf(props)} confirm="Replay" doubt={MAY_BE_WRITTEN} isBlocked={!targets} run={run}>
       <p>Writes each record again with the same key, value and headers, and with the current time.</p>
-      <ReplayFields topic={topic} records={records} homeOf={homeOf} />
-      {doneCount !== undefined && records.length > 1 && (
-        <progress aria-label="Replay" value={doneCount} max={records.length} />
-      )}
-    </Action>
+      {targets ? <ReplayFields targets={targets} records={records} /> : <p class="loading">Loading…</p>}
+    </ActionDialog>
   )
 }
 
-function ReplayFields({ topic, records, homeOf }: Pick<ReplayProps, 'topic' | 'records'> & { homeOf: HomeOf }) {
-  const targets = useTargets(topic)
+function resultOf(written: readonly Written[]): string {
+  if (written.length === 1) return writtenText(written[0]!)
+  const topics = written.map((one) => one.topic)
+  return new Set(topics).size === 1
+    ? `Written to ${topics[0]}: ${counted(written.length, 'record')}.`
+    : `Written: ${countsText(topics, 'to')}.`
+}
+
+function ReplayFields({ targets, records }: Pick<ReplayProps, 'records'> & { targets: Targets }) {
   const { data: subjects = [] } = useSubjects()
-  // After a failure `records` has only those that are left, and the choice must stay.
-  const proposed = useRef<string | undefined>(undefined)
   const [chosen, choose] = useState<string | undefined>(undefined)
-  if (targets === undefined) return <p class="loading">Loading…</p>
-  homeOf.current = targets.homeOf
   const homes = records.map(targets.homeOf)
   const areMixed = new Set(homes).size > 1
-  proposed.current ??= homes.includes('') ? '' : areMixed ? EACH_HOME : homes[0]!
-  const to = chosen ?? proposed.current
+  const proposed = homes.includes('') ? '' : areMixed ? EACH_HOME : homes[0]!
+  const to = chosen ?? proposed
   const undecoded = records.flatMap(({ value }, at) => {
     const subject = subjectOf(to === EACH_HOME ? homes[at]! : to, 'value')
     return value !== null && value.decoded === null && subjects.includes(subject) ? subject : []
   })
   return (
     <>
-      <TargetTopic topic={proposed.current} topics={targets.topics} onChange={choose} />
+      <TargetTopic topic={proposed} topics={targets.topics} onChange={choose} />
       {to === EACH_HOME && <p>{countsText(homes, 'to')}.</p>}
       {to !== EACH_HOME && areMixed && (
         <Notice>These records come from different topics: {countsText(homes, 'from')}.</Notice>

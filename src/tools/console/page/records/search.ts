@@ -1,8 +1,8 @@
 // Runs a record search as a series of short requests. Each request continues at the cursor from the previous response.
 // This lets the page show the progress of the search, and stop it.
 import { useEffect, useState } from 'preact/hooks'
-import type { Found, ShownRecord } from '../../answers.ts'
-import { type ApiError, call, topicPath } from '../api.ts'
+import type { Found, Latest, ShownRecord, Topic } from '../../answers.ts'
+import { type ApiError, call, reloadAll, topicPath } from '../api.ts'
 
 const PAGE_RECORDS = 50
 /** The live view, which shows records as they are written, keeps this many records and drops older ones. */
@@ -11,7 +11,12 @@ const LIVE_POLL_MS = 500
 const RETRY_MS = 1500
 const MAX_HEADER_NAMES = 200
 
+/** A topic as the page has shown it. Another topic may have its name later. */
+export type TopicRef = Pick<Topic, 'name' | 'id'>
+
 export interface Criteria {
+  /** Whether only the latest record of each key is searched. */
+  readonly isLatest?: boolean
   readonly from: string
   readonly at?: number | undefined
   readonly partition?: number | undefined
@@ -45,6 +50,8 @@ export interface Progress {
   readonly fields: ReadonlyMap<string, boolean>
   readonly headerNames: readonly string[]
   readonly columns: readonly string[]
+  /** How far the topic has been read for the latest record of each key. */
+  readonly latest: Latest | undefined
   readonly error: ApiError | undefined
 }
 
@@ -60,6 +67,7 @@ const START: Progress = {
   fields: new Map(),
   headerNames: [],
   columns: [],
+  latest: undefined,
   error: undefined,
 }
 
@@ -93,22 +101,29 @@ const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 
 class Search {
   progress = START
-  readonly #path: string
+  readonly #topic: TopicRef
   readonly #criteria: Criteria
   readonly #onChange: () => void
   #running = new AbortController()
   #cursor: string | undefined
   #ends: string | undefined
 
-  constructor(topic: string, criteria: Criteria, onChange: () => void) {
-    this.#path = topicPath(topic, '/search')
+  constructor(topic: TopicRef, criteria: Criteria, onChange: () => void) {
+    this.#topic = topic
     this.#criteria = criteria
     this.#onChange = onChange
+  }
+
+  /** The fields that choose the matches, for all routes that search. */
+  get scope(): object {
+    const { isLatest, headers, columns, ...criteria } = this.#criteria
+    return { ...criteria, topicId: this.#topic.id, latest: this.progress.latest?.id }
   }
 
   /** Continues the search until it has found another page of records. */
   more(): void {
     void this.#run('searching', async (signal) => {
+      if (this.#criteria.isLatest && this.progress.latest?.remaining !== 0) await this.#readLatest(signal)
       const [before, matches] = [this.progress.records, [] as ShownRecord[]]
       for (let requests = 1; ; requests++) {
         const found = await this.#ask({ cursor: this.#cursor, limit: PAGE_RECORDS - matches.length }, signal)
@@ -165,14 +180,34 @@ class Search {
     this.#running = new AbortController()
     const { signal } = this.#running
     this.#set({ state })
-    await work(signal).catch((error) => signal.aborted || this.#set({ state: 'failed', error }))
+    await work(signal).catch((error: ApiError) => {
+      if (signal.aborted) return
+      this.#set({ state: 'failed', error })
+      // The page begins a new search when it learns that the topic has been replaced.
+      if (error.isConflict) reloadAll()
+    })
+  }
+
+  async #readLatest(signal: AbortSignal): Promise<void> {
+    let latest: Latest | undefined
+    do {
+      latest = await call<Latest>(
+        'POST',
+        topicPath(this.#topic.name, '/latest'),
+        { id: latest?.id, topicId: this.#topic.id },
+        signal,
+      )
+      this.#set({ latest })
+    } while (latest.remaining > 0)
   }
 
   /** Sends one request of the search, and retries it while the console's server or the broker does not answer. */
   async #ask(step: object, signal: AbortSignal): Promise<Found> {
     for (;;) {
       try {
-        const found = await call<Found>('POST', this.#path, { ...this.#criteria, ...step }, signal)
+        const { headers, columns } = this.#criteria
+        const body = { ...this.scope, headers, columns, ...step }
+        const found = await call<Found>('POST', topicPath(this.#topic.name, '/search'), body, signal)
         this.#set({ ...accumulated(this.progress, found), error: undefined })
         return found
       } catch (error) {
@@ -194,16 +229,38 @@ class Search {
   }
 }
 
-/** A Preact hook that runs a search for records. Changing `round` runs the same search again. */
-export function useSearch(topic: string, criteria: Criteria, isLive: boolean, round: number) {
+/** Leaves out the records that have been deleted from the start of their partitions. */
+export function stillIn({ partitions }: Topic, records: readonly ShownRecord[]): ShownRecord[] {
+  const starts = new Map(partitions.map(({ partition, logStart }) => [partition, logStart ?? 0]))
+  return records.filter(({ partition, offset }) => offset >= (starts.get(partition) ?? 0))
+}
+
+/**
+ * A Preact hook that runs a search for records, once the topic is loaded. It runs the same search again if `round`
+ * changes, or if all records that it has found are deleted.
+ */
+export function useSearch(topic: Topic | undefined, criteria: Criteria, isLive: boolean, round: number) {
   const [search, setSearch] = useState<Search | undefined>(undefined)
   const [, setChanges] = useState(0)
+  const [emptied, setEmptied] = useState(0)
   useEffect(() => {
+    if (topic === undefined) return
     const begun = new Search(topic, criteria, () => setChanges((changes) => changes + 1))
     setSearch(begun)
     if (isLive) begun.follow()
     else begun.more()
     return () => begun.stop()
-  }, [topic, JSON.stringify(criteria), isLive, round])
-  return { progress: search?.progress ?? START, more: () => search?.more(), stop: () => search?.stop() }
+  }, [topic?.name, topic?.id, JSON.stringify(criteria), isLive, round, emptied])
+  const progress = search?.progress ?? START
+  const records = topic ? stillIn(topic, progress.records) : []
+  const isEmptied = records.length === 0 && progress.records.length > 0
+  useEffect(() => {
+    if (isEmptied) setEmptied(emptied + 1)
+  }, [isEmptied])
+  return {
+    progress: { ...progress, records },
+    scope: search?.scope,
+    more: () => search?.more(),
+    stop: () => search?.stop(),
+  }
 }

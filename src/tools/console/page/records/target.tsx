@@ -8,7 +8,7 @@ import { Input, Select } from '../parts/fields.tsx'
 import { Notice } from '../parts/layout.tsx'
 import { isUncommitted } from './search.ts'
 
-interface Targets {
+export interface Targets {
   /** All topics that can be chosen, or undefined if they could not be listed. */
   readonly topics: readonly string[] | undefined
   /**
@@ -17,6 +17,7 @@ interface Targets {
    */
   homeOf(record: ShownRecord): string
   partitionOf(record: ShownRecord, to: string): number | undefined
+  idOf(name: string): string | undefined
 }
 
 /** Tells where the copies of records of `topic` can go. Returns undefined while the topics are loading. */
@@ -25,6 +26,7 @@ export function useTargets(topic: string): Targets | undefined {
   if (data === undefined && error === undefined) return undefined
   const sizes = data && new Map(data.flatMap((one) => (one.isInternal ? [] : [[one.name, one.partitions]])))
   return {
+    idOf: (name) => data?.find((one) => one.name === name)?.id,
     topics: sizes && [...sizes.keys()],
     homeOf: ({ origins }) => homeOf(topic, origins, (name) => sizes?.has(name) ?? true) ?? '',
     partitionOf: (record, name) => partitionOfCopy({ ...record, topic }, { name, partitions: sizes?.get(name) ?? 0 }),

@@ -21,8 +21,8 @@ export interface Criteria {
   readonly key?: string | undefined
   /** A record matches if its key has exactly these bytes. With `key`, it needs to meet only one of the two. */
   readonly keyBytes?: Buffer | undefined
-  /** A record matches if it has a header with this name and this value, as bytes or as a binary integer, or a `traceparent` of the same trace. */
-  readonly header?: { readonly name: string; readonly value: string } | undefined
+  /** A record matches if it has a header with this name and this value, as bytes or as a binary integer, or a `traceparent` of the same trace. Without a value, any value matches. */
+  readonly header?: { readonly name: string; readonly value?: string | undefined } | undefined
   /** A record matches if its key, its value or a header contains this text. The search ignores case. */
   readonly text?: string | undefined
   /** A filter expression that compares fields of the record, such as `status = SHIPPED`. */
@@ -57,7 +57,18 @@ function traceIdOf(text: string): string | undefined {
   return within ?? alone
 }
 
-function exactOf(header: NonNullable<Criteria['header']>): Exact {
+function exactOf({ name, value }: NonNullable<Criteria['header']>): Exact {
+  if (value !== undefined) return exactValueOf({ name, value })
+  const bytes = Buffer.from(name)
+  return { bytes, test: (record) => hasHeader(record, bytes, () => true) }
+}
+
+function hasHeader(record: LazyRecord, name: Buffer, isWanted: (value: Buffer | null) => boolean): boolean {
+  for (const one of headersOf(record)) if (one.key.equals(name) && isWanted(one.value)) return true
+  return false
+}
+
+function exactValueOf(header: { readonly name: string; readonly value: string }): Exact {
   const traceId = /traceparent$/i.test(header.name) ? traceIdOf(header.value) : undefined
   const [name, value] = [Buffer.from(header.name), Buffer.from(traceId ?? header.value)]
   const mayBeInteger = /^-?\d+$/.test(header.value)
@@ -65,11 +76,8 @@ function exactOf(header: NonNullable<Criteria['header']>): Exact {
     traceId === undefined
       ? bytes.equals(value) || (mayBeInteger && shownInteger(bytes)?.toString() === header.value)
       : traceIdOf(bytes.toString('latin1', 0, TRACE_PARENT_LENGTH)) === traceId
-  const hasHeader = (record: LazyRecord) => {
-    for (const one of headersOf(record)) if (one.key.equals(name) && one.value && isWanted(one.value)) return true
-    return false
-  }
-  return { bytes: mayBeInteger ? name : value, test: hasHeader }
+  const test = (record: LazyRecord) => hasHeader(record, name, (bytes) => bytes !== null && isWanted(bytes))
+  return { bytes: mayBeInteger ? name : value, test }
 }
 
 export class Filter {

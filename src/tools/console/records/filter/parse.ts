@@ -20,6 +20,7 @@ const NAME = /[^\s.[\]()=!<>~"',;&|]+/y
 const INDEX = /\[\d{1,9}\]/y
 const OPERATOR = /==?|!=|<=?|>=?|contains(?![^\s"'])/iy
 const BARE_VALUE = /[^\s()=!<>"'&|]+/y
+const GROUPED_NUMBER = /^-?\d{1,3}(?:,\d{3})+(?:\.\d+)?$/
 const KEYWORDS = { or: /or(?![^\s(])/iy, and: /and(?![^\s(])/iy, not: /not(?=\s*\(|\s+[^\s=!<>])/iy }
 
 type Operator = '=' | '<' | '<=' | '>' | '>=' | 'contains'
@@ -118,6 +119,11 @@ class Parser {
     const quoted = this.#quoted()
     const value = quoted ?? this.#match(BARE_VALUE)
     if (value === undefined) throw this.#expected('a value')
+    if (quoted === undefined && sign !== 'contains' && GROUPED_NUMBER.test(value))
+      throw this.#mistakeAt(
+        this.#at - value.length,
+        `write the number as ${value.replaceAll(',', '')}, or put a text in quotes`,
+      )
     const operator = sign === '==' || sign === '!=' ? '=' : (sign as Operator)
     const comparison: Comparison = { kind: 'comparison', ...field, operator, value, isQuoted: quoted !== undefined }
     return sign === '!=' ? { kind: 'not', term: comparison } : comparison
