@@ -79,9 +79,11 @@ export function clusterCommands({ servers, commandConfig }: Reach = {}) {
 
 export type ClusterCommands = ReturnType<typeof clusterCommands>
 
-/** Returns the command that shows which records of a partition in the log directory `dir` would be given up. */
-export const acceptLossCommand = (dir: string, { topic, partition }: Partition): string =>
-  lineOf(['storage', 'accept-loss', '--data-dir', dir, ...option('--topic', topic), '--partition', partition])
+/** Returns the command that gives up the lost records of a partition in the log directory `dir`, or of all partitions. */
+export function acceptLossCommand(dir: string, only?: Partition): string {
+  const filter = only ? [...option('--topic', only.topic), '--partition', only.partition] : []
+  return lineOf(['storage', 'accept-loss', '--data-dir', dir, ...filter, '--execute'])
+}
 
 export const dumpLogCommand = (dir: string): string => lineOf(['dump-log', '--records', dir])
 

@@ -64,6 +64,8 @@ export const SIDE_FILES = {
   }),
   /** See `LogDamage`. */
   damage: gapList('damage-checkpoint', { ifDamaged: 'the next start reads the whole log', onFullDisk: 'keep' }),
+  /** The damaged offsets whose loss a user has accepted while the node runs. The node removes the file. */
+  accepted: gapList('accepted-loss', { ifDamaged: 'it has no effect', onFullDisk: 'fail' }),
   /** See `LostEnds`. */
   losses: gapList('loss-checkpoint', { ifDamaged: 'the loss that it names is no longer reported', onFullDisk: 'keep' }),
   /** See `UncheckedGaps`. */
@@ -76,7 +78,10 @@ export const SIDE_FILES = {
     ifDamaged: 'the next start assumes that all earlier records are in tiered storage',
     onFullDisk: 'fail',
   }),
-  /** The brokers that have not said whether they have the damaged records. Without the file, none was asked. */
+  /**
+   * The brokers that have not said whether they have the damaged records. Without the file, none was asked. The only
+   * replica of a partition lists itself.
+   */
   unanswered: {
     name: 'unanswered-replicas',
     encode: encodeBrokerIds,

@@ -210,7 +210,7 @@ export const logConfig = configTable({
   }),
   'odradek.auto.recover.enable': boolean({
     default: false,
-    doc: 'Whether the node gives up lost data by itself, as odradek storage recover and accept-loss would. Metadata is rebuilt only by a single broker or a cluster in one process.',
+    doc: 'Whether a start rebuilds lost metadata by itself, as odradek storage recover would. Only a single broker or a cluster in one process can do that. Lost records always wait for odradek storage accept-loss.',
   }),
   'odradek.log.dir.retention.bytes': long({
     default: -1,

@@ -378,6 +378,8 @@ export class Partition {
     this.#state = 'leader'
     this.#leaderState ??= new LeaderState(this, this.#context)
     if (newEpoch || !wasLeader) {
+      if (this.#replicas.length === 1 && !this.log.isTiered && this.log.repair.keepLostEnd())
+        this.#ackableEnd = this.log.logEndOffset
       this.#epochStartOffset = this.log.logEndOffset
       this.log.assignEpoch(this.#leaderEpoch, this.#epochStartOffset)
       this.log.damage.losses.noteLeading(this.#epochStartOffset)

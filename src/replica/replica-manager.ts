@@ -248,6 +248,8 @@ export class ReplicaManager {
     this.#peers = ports && new PeerReader({ brokerId, ports, timers, image: () => this.#image })
     this.#comparisons = this.#peers && new Comparisons(this.#peers, system)
     this.#repairs = new Repairs({
+      clock,
+      disk: options.logs.environment.disk,
       peers: this.#peers,
       timers,
       logger,

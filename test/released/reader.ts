@@ -40,8 +40,8 @@ export class Reader {
     })
   }
 
-  /** Returns all records of a partition as a read_committed consumer gets them. */
-  async records(topic: string, partition: number): Promise<DecodedRecord[]> {
+  /** Returns all records of a partition as a consumer gets them, by default one with read_committed. */
+  async records(topic: string, partition: number, isolationLevel = READ_COMMITTED): Promise<DecodedRecord[]> {
     const port = await this.leaderPort(topic, partition)
     return this.ask(port, async (wire) => {
       const earliest = {
@@ -52,8 +52,9 @@ export class Reader {
       for (let fetchOffset = Number(topics[0]!.partitions[0]!.offset); ; ) {
         const partitions = [{ partition, fetchOffset, partitionMaxBytes: 1 << 20 }]
         const request = { maxWaitMs: 0, minBytes: 0, topics: [{ topic, partitions }], forgottenTopicsData: [] }
-        const { responses } = await wire.send(API_KEY.FETCH, 11, { ...request, isolationLevel: READ_COMMITTED })
-        const { errorCode, records, lastStableOffset, abortedTransactions } = responses[0]!.partitions[0]!
+        const { responses } = await wire.send(API_KEY.FETCH, 11, { ...request, isolationLevel })
+        const { errorCode, records, highWatermark, lastStableOffset, abortedTransactions } =
+          responses[0]!.partitions[0]!
         if (errorCode !== ErrorCode.NONE) throw new Error(`${topic}-${partition}: error ${errorCode}`)
         const aborted = new AbortedTransactions(abortedTransactions ?? [])
         for (const batch of batches(records ?? Buffer.alloc(0))) {
@@ -61,7 +62,7 @@ export class Reader {
             found.push(...[...readRecords(batch)].filter(({ offset }) => offset >= fetchOffset))
           fetchOffset = batch.nextOffset
         }
-        if (fetchOffset >= Number(lastStableOffset)) return found
+        if (fetchOffset >= Number(isolationLevel === READ_COMMITTED ? lastStableOffset : highWatermark)) return found
       }
     })
   }

@@ -16,7 +16,7 @@ export class StubLog {
   epochs: [number, number][] = []
   compaction = {}
   damage = { losses: { noteLeading() {} } }
-  repair = {}
+  repair = { keepLostEnd: () => false }
 
   assignEpoch(epoch: number, startOffset: number): void {
     this.epochs.push([epoch, startOffset])

@@ -3,6 +3,7 @@ import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { segmentFile } from '../../src/log/file-names.ts'
+import { AcceptedLoss } from '../../src/log/state/damage/accepted-loss.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { forbidAlarms } from '../sim/false-alarms.ts'
 import { passForOtherProgram } from '../sim/other-program.ts'
@@ -45,15 +46,21 @@ for (const replicas of [[1], ALL]) {
     for (const id of replicas) t.same(c.replica(id).log.damage.ranges, [])
   })
 
-  t.test(`a log begins after the oldest segments that are gone on all its ${replicas.length} replicas`, async (t) => {
-    const c = await scenario(t, { topics: topicOn(replicas), isChecked: false })
-    await write(c, 17)
-    await restartWithout(c, [0, 5])
-    const { leader } = c.partition()
-    t.match(await c.fetch(leader, 0), { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE })
-    t.match(await c.fetch(leader, 10), { errorCode: ErrorCode.NONE })
-    for (const id of replicas) t.same([c.replica(id).log.logStartOffset, c.replica(id).log.damage.ranges], [10, []])
-  })
+  t.test(
+    `readers stop at the oldest segments that are gone on all ${replicas.length} replicas, until that is accepted`,
+    async (t) => {
+      const c = await scenario(t, { topics: topicOn(replicas), isChecked: false })
+      await write(c, 17)
+      await restartWithout(c, [0, 5])
+      const { leader } = c.partition()
+      t.match(await c.fetch(leader, 0), { errorCode: ErrorCode.CORRUPT_MESSAGE })
+      t.match(await c.fetch(leader, 10), { errorCode: ErrorCode.NONE })
+      const { dir, damage } = c.replica(leader).log
+      new AcceptedLoss(c.node(leader).disk, dir).write(damage.ranges)
+      await c.until(() => replicas.every((id) => c.replica(id).log.damage.ranges.length === 0), 'no damage is left')
+      t.match(await c.fetch(leader, 0), { errorCode: ErrorCode.NONE })
+    },
+  )
 }
 
 t.test('oldest segments that are gone after a crash were damage only if retention would keep them', async (t) => {

@@ -1,5 +1,5 @@
 import { DecodeError } from '../../../protocol/errors.ts'
-import { type Disk, isDiskFull } from '../../base/disk.ts'
+import { type Disk, DiskError, isDiskFull } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { replaceFileAsync, writeInPlace } from '../../base/replace-file.ts'
 import type { SideFileKind } from '../file-names.ts'
@@ -11,6 +11,16 @@ export interface LogHome {
   dir: string
   /** Once the log is closed, another one may take the name of its directory. */
   isClosed: boolean
+}
+
+/** Reads a file that another process writes and removes. Returns undefined if it is missing, damaged or unreadable. */
+export function peekSideFile<T>(disk: Disk, dir: string, kind: SideFileKind<T>): T | undefined {
+  try {
+    return new SideFile({ disk, dir, isClosed: false }, kind).read(new Set([kind.name]))
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error
+    return undefined
+  }
 }
 
 /** Reads and replaces one of the small files beside the segments of a log. To save `undefined` removes the file. */

@@ -99,7 +99,7 @@ export class Roller {
   }
 
   /** Closes the active segment, starts a new segment at `baseOffset`, and flushes the old segment in the background. */
-  roll(baseOffset: number): void {
+  roll(baseOffset: number, { skipped = 'compacted' as 'compacted' | 'lost' } = {}): void {
     const { segments, producers, gaps, logEndOffset } = this.#log
     const { active } = segments
     if (active.baseOffset === baseOffset) {
@@ -116,7 +116,7 @@ export class Roller {
     this.takeSnapshot()
     // If the new segment starts past the log end, mark the skipped offsets as a legal gap. The records at those offsets
     // were not lost: compaction on the leader has removed them.
-    if (baseOffset > logEndOffset) {
+    if (baseOffset > logEndOffset && skipped === 'compacted') {
       gaps.allow({ from: logEndOffset, to: baseOffset })
       gaps.saveNow()
     }

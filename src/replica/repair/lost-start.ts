@@ -1,5 +1,5 @@
-// Operators remove the oldest segments to free a disk. If no replica has them, the log begins after them, and readers
-// of those offsets get OFFSET_OUT_OF_RANGE as after retention.
+// Missing oldest segments may be the work of another program's retention. If no replica has them, the log then begins
+// after them. Those that are known to be lost are damage like any other.
 import type { Logger } from '../../base/logger.ts'
 import type { Log } from '../../log/log.ts'
 import type { DamagedRange } from '../../log/state/damage/log-damage.ts'
@@ -10,7 +10,7 @@ import type { PeerReader } from './peer-reader.ts'
 /** Returns the offsets of the lost oldest segments. A tiered log would give up the records in the store with them. */
 export function lostStartOf({ segments: [oldest], damage, config, isTiered }: Log): DamagedRange | undefined {
   const isLost = oldest!.sizeBytes === 0 && damage.ranges[0]?.file === oldest!.path
-  return isLost && isDeleted(config) && !isTiered ? damage.ranges[0] : undefined
+  return isLost && damage.ranges[0]!.mayBeExpired && isDeleted(config) && !isTiered ? damage.ranges[0] : undefined
 }
 
 /** Returns the first of these offsets that another replica has, or may have because it does not answer. */

@@ -1,13 +1,15 @@
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { acceptLossCommand } from '../../base/advice.ts'
-import { DiskError, isBusy, isDiskFull } from '../../base/disk.ts'
+import { type Disk, DiskError, isBusy, isDiskFull } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import { TaskQueue } from '../../base/scheduling/task-queue.ts'
-import type { Timer, Timers } from '../../base/time.ts'
+import type { Clock, Timer, Timers } from '../../base/time.ts'
 import type { Log } from '../../log/log.ts'
-import { acceptLoss } from '../../log/operations/repair/accept-loss.ts'
+import { acceptLoss, acceptLossAlone } from '../../log/operations/repair/accept-loss.ts'
 import { SET_ASIDE_DIR } from '../../log/shared/set-aside.ts'
+import { AcceptedLoss } from '../../log/state/damage/accepted-loss.ts'
 import { type DamagedRange, isAmong, isDoubtful } from '../../log/state/damage/log-damage.ts'
 import { isCompacted } from '../../log/topic-config.ts'
 import { NO_LEADER } from '../../metadata/image.ts'
@@ -21,8 +23,9 @@ export interface RepairsOptions {
   /** Undefined if the broker has no connections to other brokers. */
   readonly peers: PeerReader | undefined
   readonly timers: Timers
+  readonly clock: Clock
+  readonly disk: Disk
   readonly logger: Logger
-  /** Whether a leader gives up the records that no replica has. */
   readonly config: { readonly 'odradek.auto.recover.enable': boolean }
   /** Returns whether the metadata includes this broker's registration. Older metadata may name other replicas. */
   isRegistered(): boolean
@@ -49,6 +52,9 @@ const FIRST_PAUSE_MS = 100
 const MAX_PAUSE_MS = 5000
 
 const isInterruption = ({ code }: ProtocolError | DiskError): boolean => code === ErrorCode.OPERATION_NOT_ATTEMPTED
+
+const offsetsOf = (ranges: readonly Offsets[]): string =>
+  ranges.map(({ start, end }) => (end - start > 1 ? `${start}-${end - 1}` : start)).join(', ')
 
 /** Repairs the known damage of this broker's replicas from other replicas, and keeps trying until none is left. */
 export class Repairs {
@@ -101,7 +107,7 @@ export class Repairs {
     if (lost !== undefined) beginAt(log, lost.end, this.#options.logger)
   }
 
-  /** A node that gives up records by itself keeps the start of the log, so that the files can come back. */
+  /** No other program has applied retention to a directory that is recovered automatically, so all its gaps are losses. */
   #lostStartOf(log: Log): DamagedRange | undefined {
     return this.#options.config['odradek.auto.recover.enable'] ? undefined : lostStartOf(log)
   }
@@ -228,33 +234,45 @@ export class Repairs {
     if (leader !== NO_LEADER && (absent === 0 || (isUsual && !copies?.silent.size))) this.#acceptGaps(log, answered)
     if (log.damage.ranges.every(({ mayBeCompacted }) => mayBeCompacted && (isUsual || absent === 0))) return
     this.#noteUnanswered(partition, answered)
-    if (absent === 0 && this.#options.config['odradek.auto.recover.enable']) return this.#giveUp(partition)
-    const problem =
-      absent > 0
-        ? `no replica that answers has them; waiting for ${absent} more`
-        : `no replica has them; to give them up, stop this node and run "${acceptLossCommand(dirname(partition.log.dir), partition.log)}"`
-    this.#report(partition, job, problem)
+    if (absent > 0) return this.#report(partition, job, `no replica that answers has them; waiting for ${absent} more`)
+    const accepted = new AcceptedLoss(this.#options.disk, log.dir)
+    if (accepted.exists) return this.#giveUp(partition, accepted)
+    // Git or a copy damages many partitions at once.
+    const isDevelopment = this.#options.config['odradek.auto.recover.enable']
+    const command = acceptLossCommand(dirname(log.dir), isDevelopment ? undefined : log)
+    const reason = `no replica has them; to accept their loss, run "${command}"`
+    if (job.pauseMs > 0) log.damage.obstacle = reason
+    if (job.problem === reason || (!isDevelopment && log.damage.ranges.every(isDoubtful))) return
+    job.problem = reason
+    const lost = offsetsOf(log.damage.ranges)
+    const message = `${basename(log.dir)} has lost the records at ${/[-,]/.test(lost) ? 'offsets' : 'offset'} ${lost}, and readers stop there. To accept the loss, run: ${command}`
+    this.#options.logger.error(message, {}, 'damage')
   }
 
-  /** Followers copy the empty batches with which their leader fills the damage. */
-  async #giveUp({ log, topic, index, isLeader }: Partition): Promise<void> {
-    if (!isLeader) return
-    const lost = log.damage.ranges.filter(({ mayBeCompacted }) => !mayBeCompacted)
-    await acceptLoss(log)
-    const offsets = lost.map(({ start, end }) => `${start}-${end - 1}`).join()
-    const fields = { topic, partition: index, offsets, damagedBytesIn: join(dirname(log.dir), SET_ASIDE_DIR) }
-    this.#options.logger.warn(
-      'gave up records that no replica has intact; consumers pass their offsets',
-      fields,
-      'damage',
-    )
+  async #giveUp(partition: Partition, accepted: AcceptedLoss): Promise<void> {
+    const { log, topic, index, replicas } = partition
+    const lost = await (replicas.length === 1
+      ? acceptLossAlone(log, accepted.ranges, this.#options.clock.wallMs())
+      : acceptLoss(log, accepted.ranges))
+    partition.written(log.recoveryPoint)
+    accepted.remove()
+    if (lost.length === 0) return
+    const fields = {
+      topic,
+      partition: index,
+      offsets: offsetsOf(lost),
+      damagedBytesIn: join(dirname(log.dir), SET_ASIDE_DIR),
+    }
+    this.#options.logger.warn('gave up records whose loss was accepted; consumers pass their offsets', fields, 'damage')
   }
 
   #noteUnanswered(partition: Partition, answered: readonly number[]): void {
     const { damage, isClosed } = partition.log
     const others = this.#options.peers?.othersOf(partition) ?? []
     if (!isClosed && damage.ranges.some(({ mayBeCompacted }) => !mayBeCompacted))
-      damage.noteUnanswered(others.filter((id) => !answered.includes(id)))
+      damage.noteUnanswered(
+        partition.replicas.length === 1 ? partition.replicas : others.filter((id) => !answered.includes(id)),
+      )
   }
 
   #failed(partition: Partition, job: Job, error: unknown): void {

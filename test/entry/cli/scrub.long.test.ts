@@ -117,11 +117,11 @@ for (const [what, lose] of Object.entries(GONE)) {
     t.teardown(() => broker.stop())
     t.match(await scrub(broker.bootstrapServers), {
       code: 2,
-      stdout: /^orders-0 on broker 1: offsets 0 to 1 were gone at the start; lost\n.*nothing repaired, 1 lost/,
+      stdout: /^orders-0 on broker 1: offsets 0 to 1 are damaged; .*accept-loss.*\n.*nothing repaired, 1 still damaged/,
     })
     t.match(await run(['doctor', '-b', broker.bootstrapServers]), {
       code: 2,
-      stdout: /\[records-lost\] Partition orders-0 has lost its committed records at offsets 0 to 1/,
+      stdout: /\[log-damaged\] Broker 1 cannot read 2 offsets of partition orders-0/,
     })
   })
 }

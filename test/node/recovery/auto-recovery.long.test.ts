@@ -10,6 +10,7 @@ import { livePaths } from '../../live-paths.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
 import { until } from '../../until.ts'
 import {
+  acceptLosses,
   apply,
   changedFiles,
   copyRunning,
@@ -46,11 +47,13 @@ const TOPICS = { ...FIRST, aging: {}, latest: {}, later: { config: { ...segments
 const LAYOUTS = { 'one broker': 8, 'two log directories': 4, 'three brokers': 2 }
 type Layout = keyof typeof LAYOUTS
 
+const dirsOf = (layout: Layout, dataDir: string): string[] =>
+  layout === 'two log directories' ? [join(dataDir, 'a'), join(dataDir, 'b')] : [dataDir]
+
 function start(layout: Layout, dataDir: string, topics: Partial<typeof TOPICS>): Promise<Running> {
   const options = { config, topics, logLevel: process.env.MISHAPS_LOG ? 'info' : 'error' } as const
   if (layout === 'three brokers') return startCluster({ ...options, dataDir })
-  const dirs = layout === 'one broker' ? [dataDir] : [join(dataDir, 'a'), join(dataDir, 'b')]
-  return startBroker({ ...options, config: { ...config, 'log.dirs': dirs.join() } })
+  return startBroker({ ...options, config: { ...config, 'log.dirs': dirsOf(layout, dataDir).join() } })
 }
 
 let written = 0
@@ -108,6 +111,7 @@ async function expiringTopics(broker: Running): Promise<string[]> {
 /** Starts on `dir`, and writes `count` records to each topic. Returns those that are to last, what is served, and what findings name. */
 async function live(layout: Layout, dir: string, count: number, ending: Ending = 'stop') {
   await using broker = await start(layout, dir, TOPICS)
+  await acceptLosses(broker, ...dirsOf(layout, dir))
   const acknowledged = count === 0 ? [] : await write(broker, TOPICS, count)
   const expiring = await expiringTopics(broker)
   const added = acknowledged.filter((value) => !expiring.some((topic) => value.startsWith(`<${topic} `)))

@@ -2,7 +2,9 @@ import { cpSync, existsSync, readFileSync, renameSync, rmSync, statSync, truncat
 import { basename, dirname, extname, join } from 'node:path'
 import fc from 'fast-check'
 import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
+import { runCommand } from '../../entry/cli/command.ts'
 import { livePaths } from '../../live-paths.ts'
+import { until } from '../../until.ts'
 
 /** What a developer, git, tar or a cleaner does to files. The numbers choose among the files and within a file. */
 export const mishaps = fc.record({
@@ -114,3 +116,11 @@ export const contentOf = (dir: string): string[] =>
   livePaths(dir)
     .sort()
     .map((name) => (statSync(join(dir, name)).isFile() ? `${name} ${readFileSync(join(dir, name), 'hex')}` : name))
+
+/** Accepts the loss of all records that the nodes which run on these directories cannot repair. */
+export async function acceptLosses(broker: { bootstrapServers: string }, ...dirs: string[]): Promise<void> {
+  await runCommand(['scrub', '-b', broker.bootstrapServers])
+  process.exitCode = undefined
+  for (const dir of dirs)
+    await until(async () => (await runCommand(['storage', 'accept-loss', '-d', dir, '--execute'])).code === 0)
+}

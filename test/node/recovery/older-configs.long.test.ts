@@ -6,7 +6,7 @@ import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
-import { apply, EVERYTHING, end, filesIn, intactValues, rollBackMetadata } from './mishaps.ts'
+import { acceptLosses, apply, EVERYTHING, end, filesIn, intactValues, rollBackMetadata } from './mishaps.ts'
 
 const topics = { aging: { config: { 'internal.segment.bytes': '200', 'retention.ms': '3600000' } } }
 const valuesOf = (from: number, count: number) => Array.from({ length: count }, (_, at) => `<aging ${from + at}>`)
@@ -16,6 +16,7 @@ const start = (dataDir: string, config = {}) => startBroker({ dataDir, topics, c
 /** Writes the values, and lets two hours pass. Returns what is served then, and what findings name. */
 async function live(dataDir: string, values: readonly string[] = [], config = {}) {
   await using broker = await start(dataDir, config)
+  await acceptLosses(broker, dataDir)
   for (const value of values) await broker.produce('aging', [value])
   await broker.clock.advance('2h')
   const served = (await broker.messages('aging')).map(({ value }) => value)

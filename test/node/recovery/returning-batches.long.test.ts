@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import t from 'tap'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { CLEAN_SHUTDOWN_FILE } from '../../../src/log/dirs/log-dir.ts'
+import { SIDE_FILES } from '../../../src/log/file-names.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
 import { intactValues } from './mishaps.ts'
 
@@ -22,10 +23,17 @@ const rolled = join(home, 'rolled')
 const whole = readFileSync(segmentIn(rolled))
 const batchBytes = whole.length / VALUES.length
 writeFileSync(segmentIn(rolled), whole.subarray(0, batchBytes))
+// Only a replicated partition uses lost offsets again. The only replica does so if it cannot know that they were committed.
+rmSync(join(rolled, 'replication-offset-checkpoint'))
 {
   await using broker = await start(rolled)
   await broker.produce('orders', [{ key: 'too long for the first segment'.repeat(6), value: '<orders 3>' }])
 }
+const losses = [
+  { from: 0, to: 0 },
+  { from: 1, to: 3 },
+]
+writeFileSync(join(rolled, LOSSES), SIDE_FILES.losses.encode({ gaps: losses, isVerified: true }))
 
 const cases: Record<string, { removed?: string[]; isDamaged?: boolean; reason?: string }> = {
   'after a stop': {},

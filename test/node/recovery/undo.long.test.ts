@@ -17,7 +17,7 @@ import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
 import { run } from '../broker-process.ts'
-import { contentOf, intactValues } from './mishaps.ts'
+import { acceptLosses, contentOf } from './mishaps.ts'
 
 const home = temporaryDir()
 const METADATA = '__cluster_metadata-0'
@@ -120,7 +120,7 @@ for (const profile of ['development', 'production'] as const) {
   })
 }
 
-t.test('a finding names a stray directory whose offsets have other records, until it is removed', async (t) => {
+t.test('a finding names a stray directory whose partition has new records, until it is removed', async (t) => {
   const dataDir = join(home, 'both')
   await write({ dataDir, topics: { orders: 1 } }, valuesOf('orders', 0, 3))
   const stray = join(dataDir, `orders-0.${'a'.repeat(32)}-stray`)
@@ -128,6 +128,7 @@ t.test('a finding names a stray directory whose offsets have other records, unti
   await write({ dataDir }, ['<orders 3>'])
   renameSync(`${dataDir}-away`, stray)
   await using broker = await start({ dataDir, profile: 'production' })
+  await acceptLosses(broker, dataDir)
   const named = async () => (await broker.findings()).filter(({ kind }) => kind === 'records-set-aside')
   t.strictSame(await served(broker, 'orders'), ['<orders 3>'])
   t.match(await named(), [{ evidence: [`${stray} has offsets 0 to 2 (stray).`] }])
@@ -180,7 +181,11 @@ for (const bases of [[0], [0, 2], [2], [4]]) {
     for (const file of files) rmSync(file)
     {
       await using middle = await start({ dataDir })
-      t.equal((await served(middle, 'orders')).length, 6 - 2 * bases.length)
+      await t.rejects(served(middle, 'orders'), /are damaged/)
+      if (bases.length > 1 || bases[0] === 0) {
+        await acceptLosses(middle, dataDir)
+        t.equal((await served(middle, 'orders')).length, 6 - 2 * bases.length)
+      }
     }
     for (const [at, file] of files.entries()) writeFileSync(file, contents[at]!)
     await using broker = await start({ dataDir })
@@ -189,7 +194,7 @@ for (const bases of [[0], [0, 2], [2], [4]]) {
   })
 }
 
-t.test('a segment that comes back does not destroy the records that have taken its offsets', async (t) => {
+t.test('a segment that comes back is served beside the records that were written without it', async (t) => {
   const dataDir = join(home, 'overlap')
   const topics = { orders: { config: { 'internal.segment.bytes': '200' } } }
   {
@@ -202,13 +207,7 @@ t.test('a segment that comes back does not destroy the records that have taken i
   await write({ dataDir }, ['<orders 2>'])
   renameSync(`${dataDir}.log`, file)
   await using broker = await start({ dataDir })
-  const read = await served(broker, 'orders')
-  const findings = JSON.stringify(await broker.findings())
-  const named = intactValues(
-    dataDir,
-    (name) => findings.includes(JSON.stringify(join(dataDir, name, '..')).slice(1, -1)) && name.includes('-stray'),
-  )
-  t.strictSame([...read, ...named].sort(), valuesOf('orders', 0, 3))
+  t.strictSame(await served(broker, 'orders'), valuesOf('orders', 0, 3))
 })
 
 t.test(

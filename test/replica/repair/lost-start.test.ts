@@ -1,4 +1,5 @@
 import t from 'tap'
+import { ErrorCode } from '../../../protocol/errors.ts'
 import { firstOffsetElsewhere } from '../../../src/replica/repair/lost-start.ts'
 import type { PeerCopy } from '../../../src/replica/repair/peer-reader.ts'
 import { batch, offsets, storedAt, World } from '../world.ts'
@@ -35,16 +36,26 @@ t.test('of the lost offsets 2 to 7, a log gives up only those that every other r
   }
 })
 
-t.test('the only replica begins after its removed oldest segment before a client can read', async (t) => {
+async function withoutOldestSegment({ isClean }: { isClean: boolean }): Promise<World> {
   const spec = { config: { 'internal.segment.bytes': '100' } }
   const before = await World.start()
   before.createTopic('t', spec)
   for (const value of 'abc') await before.produce(batch([value]))
   const { path } = before.partition('t').log.segments[0]!
   await before.logs.shutdown(1n)
-  before.disk.remove(path)
+  for (const suffix of ['.log', '.index', '.timeindex']) before.disk.remove(path.replace('.log', suffix))
+  if (!isClean) before.disk.remove(before.disk.paths().find((name) => name.endsWith('.kafka_cleanshutdown'))!)
   const w = await World.start({ disk: before.disk })
   w.createTopic('t', spec)
-  t.equal(w.partition('t').logStartOffset, 1)
   t.strictSame(offsets((await w.fetchOne({ fetchOffset: 1 })).records), [1])
+  return w
+}
+
+t.test('the only replica begins after an oldest segment that retention may have removed before a crash', async (t) => {
+  t.equal((await withoutOldestSegment({ isClean: false })).partition('t').logStartOffset, 1)
+})
+
+t.test('readers stop at an oldest segment that is known to be lost', async (t) => {
+  const w = await withoutOldestSegment({ isClean: true })
+  t.equal((await w.fetchOne({ fetchOffset: 0 })).errorCode, ErrorCode.CORRUPT_MESSAGE)
 })

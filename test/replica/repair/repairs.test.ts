@@ -7,6 +7,7 @@ import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import type { Log } from '../../../src/log/log.ts'
 import { acceptLoss } from '../../../src/log/operations/repair/accept-loss.ts'
+import { AcceptedLoss } from '../../../src/log/state/damage/accepted-loss.ts'
 import { RESOURCE } from '../../../src/metadata/image.ts'
 import { type Cluster, clusterWithTopic, ROUNDS_MS } from '../cluster.ts'
 
@@ -106,10 +107,30 @@ t.test('damage that leaves the log during an attempt does not count as repaired'
   }
 })
 
+const accept = (c: Cluster, start: number, end: number): void =>
+  new AcceptedLoss(c.node(1).disk, c.node(1).partition().log.dir).write([{ start, end }])
+
+t.test('a leader gives up only the offsets that the user has accepted, in either profile', async (t) => {
+  for (const isDevelopment of [true, false]) {
+    const c = await filled({ 'odradek.auto.recover.enable': isDevelopment })
+    for (const id of [1, 2, 3]) for (const start of [1, 4]) zero(c, id, start, start + 1)
+    const errors = async () => {
+      const read = [1, 4].map((offset) => c.read(c.node(1), offset))
+      await c.run(10_000)
+      return (await Promise.all(read)).map(({ errorCode }) => errorCode)
+    }
+    t.same(await errors(), [ErrorCode.CORRUPT_MESSAGE, ErrorCode.CORRUPT_MESSAGE])
+    accept(c, 1, 2)
+    await c.run(10_000)
+    t.same(await errors(), [ErrorCode.NONE, ErrorCode.CORRUPT_MESSAGE])
+  }
+})
+
 t.test('a leader that accepts loss first asks the replica that came back during its attempt', async (t) => {
-  const c = await filled({ 'odradek.auto.recover.enable': true })
+  const c = await filled()
   const whole = c.bytes(3)
   for (const id of [1, 2]) zero(c, id, 2, 3)
+  accept(c, 2, 3)
   c.change({ isr: [1, 2] })
   c.fence(3)
   const release = holdReads(c, 2)
@@ -123,8 +144,9 @@ t.test('a leader that accepts loss first asks the replica that came back during 
 })
 
 t.test('a leader that accepts loss first asks for the damage that it found during its attempt', async (t) => {
-  const c = await filled({ 'odradek.auto.recover.enable': true })
+  const c = await filled()
   for (const id of [1, 2, 3]) zero(c, id, 1, 2)
+  accept(c, 0, 6)
   const release = holdReads(c, 2)
   void c.read(c.node(1), 1)
   await c.run(100)

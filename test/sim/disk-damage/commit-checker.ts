@@ -1,13 +1,11 @@
-import { CLEANED_SUFFIX, partitionDirName } from '../../../src/log/file-names.ts'
+import { partitionDirName } from '../../../src/log/file-names.ts'
 import type { Log } from '../../../src/log/log.ts'
-import { isFiller } from '../../../src/log/state/damage/copies.ts'
-import { PROFILE_KEY } from '../../../src/node/config/profiles.ts'
 import type { MetadataQuorum } from '../../../src/quorum/metadata-quorum.ts'
 import type { SimNode } from '../sim-node.ts'
 import { must } from '../violation.ts'
 import type { Checker, World } from '../world.ts'
 import { ReferenceLog } from './reference-log.ts'
-import { intactBatches, logOfSegment, METADATA_LOG, recordsIn, type StoredRecord } from './stored-records.ts'
+import { logOfSegment, METADATA_LOG, recordsIn, type StoredRecord } from './stored-records.ts'
 import type { Undecidable } from './undecidable.ts'
 
 type Excuses = Pick<Undecidable, 'hasHappened' | 'excuses'>
@@ -31,7 +29,6 @@ export class CommitChecker implements Checker {
     for (const node of world.nodes) this.#pending.set(node, new Map())
     world.onWrite = (node, path, buffers) => {
       if (path.endsWith('.log')) this.#noteWrite(node, path, Buffer.concat(buffers))
-      if (path.endsWith(`.log${CLEANED_SUFFIX}`)) this.#noteFillers(node, path, Buffer.concat(buffers))
     }
   }
 
@@ -74,18 +71,6 @@ export class CommitChecker implements Checker {
     for (const { value } of pending.get(name)?.filter(isLost) ?? []) this.logOf(name).givenUpValues.add(value!)
     pending.set(name, pending.get(name)?.filter((record) => !isLost(record)) ?? [])
     this.logOf(name).givenUpTo = log.damage.ranges.at(-1)!.end
-  }
-
-  /** In development, a leader gives up damaged records by itself. If they were not committed yet, it commits the filler. */
-  #noteFillers(node: SimNode, path: string, bytes: Buffer): void {
-    const name = logOfSegment(path.slice(0, -CLEANED_SUFFIX.length))
-    if (name === undefined || node.flags[PROFILE_KEY] !== 'development') return
-    const [pending, reference] = [this.#pending.get(node)!, this.logOf(name)]
-    for (const { baseOffset, nextOffset } of [...intactBatches(bytes)].filter(isFiller)) {
-      if (baseOffset < reference.end) continue
-      pending.set(name, pending.get(name)?.filter(({ offset }) => offset < baseOffset || offset >= nextOffset) ?? [])
-      reference.givenUpTo = Math.max(reference.givenUpTo, nextOffset)
-    }
   }
 
   #noteWrite(node: SimNode, path: string, bytes: Buffer): void {

@@ -191,7 +191,7 @@ export const storageCommand = commandGroup(
     command('info', 'show the cluster, node and directory ids of the log directories', infoOptions, info),
     command('format', 'format the log directories of a node', formatOptions, format),
     command('recover', 'rebuild the metadata quorum from this stopped node', recoverOptions, recover),
-    command('accept-loss', 'give up damaged records of this stopped node that no replica has', lossOptions, acceptLoss),
+    command('accept-loss', 'give up damaged records of this node that no replica has', lossOptions, acceptLoss),
     resumeCleaningCommand,
     ...tieredCommands,
   ],

@@ -97,6 +97,29 @@ export class Repair {
     log.damageChanged()
   }
 
+  /**
+   * Turns the lost end of the log into damage, so that readers stop there and no new record gets its offsets. Only for
+   * a log without other replicas: no follower could pass that damage. Returns whether the log has grown.
+   */
+  keepLostEnd(): boolean {
+    const { log, roller } = this.#parts
+    const { losses } = log.damage
+    const [start, end] = [log.logEndOffset, Math.max(losses.former?.end ?? 0, losses.damagedEnd)]
+    losses.damagedEnd = 0
+    if (end <= start) return false
+    const { active } = log.segments
+    // The lost records may have ended transactions.
+    log.producers.isPartial = true
+    log.damage.prove({ from: start, to: end })
+    // Without the list, a start would take the new segment for a roll that a power failure has torn.
+    active.damage.set([...active.damage.stretches, { from: active.sizeBytes, to: active.sizeBytes, start, end }])
+    log.damageChanged()
+    log.guard(() => roller.roll(end, { skipped: 'lost' }))
+    log.logEndOffset = end
+    log.writtenEndOffset = end
+    return true
+  }
+
   scrub(segment: Segment, pace: ScrubPace, aborts: AbortChecks): Promise<Flaw | undefined> {
     return new SegmentScrub(this.#parts.log, segment, pace, aborts).run(this.#parts.examiner)
   }

@@ -27,7 +27,7 @@ export interface DamagedRange {
 /** Such a range counts as damage only if another replica has records there. */
 export const isDoubtful = (range: DamagedRange): boolean => range.mayBeCompacted || range.mayBeExpired
 
-export const isAmong = ({ start, end }: DamagedRange, ranges: readonly DamagedRange[]): boolean =>
+export const isAmong = ({ start, end }: Offsets, ranges: readonly Offsets[]): boolean =>
   ranges.some((other) => other.start <= start && end <= other.end)
 
 const MAX_LAST_REPAIRS = 100
@@ -48,7 +48,7 @@ export class LogDamage {
   /** True while the broker keeps trying to repair the log. */
   hasRepairJob = false
   onFound: (() => void) | undefined
-  /** Set while the broker will repair or give up the damage by itself. Resolves when it has tried once more. */
+  /** Set if reads wait for the broker's repair. Resolves when it has tried once more. */
   settle: (() => Promise<void>) | undefined
   /** The replicas that had not said whether they have the damaged records, by the file. Undefined if none was asked. */
   storedUnanswered: readonly number[] | undefined
@@ -178,7 +178,7 @@ export class LogDamage {
     if (gaps.length === 0) this.#unansweredFile.saveNow(undefined)
   }
 
-  /** Tells `odradek storage accept-loss`, which runs on a stopped node, who may still have the damaged records. */
+  /** Tells `odradek storage accept-loss`, which reads only files, who may still have the damaged records. */
   noteUnanswered(brokerIds: readonly number[]): void {
     this.#unansweredFile.saveNow(brokerIds)
   }

@@ -16,6 +16,8 @@ export class LostEnds {
   readonly #logger: Logger
   readonly #file: SideFile<GapList>
   #former: Offsets | undefined
+  /** The end of a damaged last batch that the start has cut off. No checkpoint says whether it was committed. */
+  damagedEnd = 0
   #lost: readonly Offsets[] = []
 
   constructor(home: LogHome, logger: Logger) {

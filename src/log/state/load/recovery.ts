@@ -207,6 +207,7 @@ export class Recovery {
     if (judged !== undefined) {
       const cut = { ...judged, end: Math.min(judged.end, limit) }
       this.hasCutRecords = true
+      if (cut.reason === 'damaged') this.#survey.damage.losses.damagedEnd = cut.end
       const tail = { file: segment.path, baseOffset: endOffset, copy: { from: endPosition, to: segment.sizeBytes } }
       if (environment.files.use(segment.path, (file) => file.hasBadBlocks))
         this.#replaceUnreadable(segment, endPosition, cut)

@@ -106,7 +106,7 @@ const damagedLogs = ({ nodeId, logs }: DamageEvidence, survey: Survey): Finding[
       evidence: firstOf(
         ranges.map(({ start, end, file, reason }) => sentence(`${offsetRange(start, end)} in ${file}: ${reason}`)),
       ),
-      advice: `${repair} stop the broker and run "${acceptLossCommand(logDirOf(ranges[0]!.file), { topic, partition })}". ${MANUAL}`,
+      advice: `${repair} accept the loss on the broker's machine with "${acceptLossCommand(logDirOf(ranges[0]!.file), { topic, partition })}". ${MANUAL}`,
       nodeId,
       topic,
       partition,

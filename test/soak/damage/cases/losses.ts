@@ -93,8 +93,7 @@ async function acceptLoss(cluster: DamagedCluster): Promise<void> {
   await checkLogged(cluster, node, file)
   await checkMetric(cluster, node, 'odradek_log_damaged_ranges')
   await checkFinding(cluster, 'log-damaged')
-  await node.stop()
-  const [plan = ''] = await followManual(cluster, 'No intact copy is left', { 'On the stopped broker': [node] })
+  const [plan = ''] = await followManual(cluster, 'No intact copy is left', { "On the partition's leader": [node] })
   checks.check('the plan names the offsets', plan.includes(`${start} to ${end - 1}`), () => plan)
   for (let offset = start; offset < end; offset++) cluster.acknowledged.get(TOPIC)!.delete(offset)
 }

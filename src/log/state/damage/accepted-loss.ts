@@ -1,0 +1,38 @@
+import type { GapList } from '../../../../protocol/checkpoint/segment-gaps.ts'
+import type { Offsets } from '../../../../protocol/offsets.ts'
+import type { Disk } from '../../../base/disk.ts'
+import { SIDE_FILES } from '../../file-names.ts'
+import { peekSideFile, SideFile } from '../../files/side-file.ts'
+
+/**
+ * The file by which `odradek storage accept-loss` asks a running node to give up damaged offsets. The command needs no
+ * address that way, and is the same for a node that runs and for one that has stopped.
+ */
+export class AcceptedLoss {
+  readonly #disk: Disk
+  readonly #dir: string
+  readonly #file: SideFile<GapList>
+
+  constructor(disk: Disk, dir: string) {
+    this.#disk = disk
+    this.#dir = dir
+    this.#file = new SideFile({ disk, dir, isClosed: false }, SIDE_FILES.accepted)
+  }
+
+  get exists(): boolean {
+    return this.#disk.exists(this.#file.path)
+  }
+
+  get ranges(): Offsets[] {
+    const list = peekSideFile(this.#disk, this.#dir, SIDE_FILES.accepted)
+    return list?.isVerified ? list.gaps.map(({ from, to }) => ({ start: from, end: to })) : []
+  }
+
+  write(ranges: readonly Offsets[]): void {
+    this.#file.saveNow({ gaps: ranges.map(({ start, end }) => ({ from: start, to: end })), isVerified: true })
+  }
+
+  remove(): void {
+    this.#disk.remove(this.#file.path)
+  }
+}
