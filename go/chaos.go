@@ -30,7 +30,7 @@ type Chaos struct {
 	FeedRate int
 	// Allow has the kinds of verdict to accept, such as "doubled".
 	Allow []string
-	// Strict makes Verdict fail the test if the run has proved nothing. A feed implies it, unless Lenient is set.
+	// Verdict fails the test if the run has proved nothing, unless Lenient is set. Strict is the default.
 	Strict, Lenient bool
 }
 

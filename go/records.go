@@ -1,9 +1,11 @@
 package odradektest
 
 import (
+	"encoding"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -54,10 +56,14 @@ type Message struct {
 	Headers    []Header
 }
 
-// JSON stores the value in target, as json.Unmarshal does, and fails the test if that is not possible.
+// JSON stores the value in target, as json.Unmarshal does, and fails the test if that is not possible. Where the target
+// has the type any, a whole number beyond 2^53 is a json.Number, since a float64 would make different ids equal.
 func (m Message) JSON(t testing.TB, target any) {
 	t.Helper()
-	if err := json.Unmarshal(m.Value, target); err != nil {
+	if strings.TrimSpace(string(m.Value)) == "null" {
+		t.Fatalf("odradek: the value of %s-%d at offset %d is the JSON null, which is no tombstone", m.Topic, m.Partition, m.Offset)
+	}
+	if err := unmarshalExactly(m.Value, target); err != nil {
 		t.Fatalf("odradek: the value of %s-%d at offset %d is %.100q: %v", m.Topic, m.Partition, m.Offset, m.Value, err)
 	}
 }
@@ -237,9 +243,47 @@ func (f fields) setJSON(name string, data any) error {
 	}
 	if line := strings.TrimSpace(text.String()); line != "null" {
 		f[name], f[name+"Encoding"] = line, "json"
+		if found := base64sIn(reflect.ValueOf(data)); len(found) > 0 {
+			f[name+"Base64s"] = found
+		}
 	}
 	return nil
 }
+
+// base64sIn returns the strings that JSON has for the slices of bytes in a value, which Avro and MessagePack write as bytes.
+// It does not look into a type that marshals itself, such as json.RawMessage.
+func base64sIn(value reflect.Value) (found []string) {
+	if !value.IsValid() || value.Type().Implements(marshaler) || value.Type().Implements(textMarshaler) {
+		return nil
+	}
+	switch value.Kind() {
+	case reflect.Interface, reflect.Pointer:
+		return base64sIn(value.Elem())
+	case reflect.Struct:
+		for i := 0; i < value.NumField(); i++ {
+			if field := value.Type().Field(i); (field.IsExported() || field.Anonymous) && field.Tag.Get("json") != "-" {
+				found = append(found, base64sIn(value.Field(i))...)
+			}
+		}
+	case reflect.Map:
+		for entries := value.MapRange(); entries.Next(); {
+			found = append(found, base64sIn(entries.Value())...)
+		}
+	case reflect.Slice, reflect.Array:
+		if value.Kind() == reflect.Slice && value.Type().Elem().Kind() == reflect.Uint8 && value.Len() > 0 {
+			return []string{base64.StdEncoding.EncodeToString(value.Bytes())}
+		}
+		for i := 0; i < value.Len(); i++ {
+			found = append(found, base64sIn(value.Index(i))...)
+		}
+	}
+	return found
+}
+
+var (
+	marshaler     = reflect.TypeOf((*json.Marshaler)(nil)).Elem()
+	textMarshaler = reflect.TypeOf((*encoding.TextMarshaler)(nil)).Elem()
+)
 
 // A storedRecord is a record or a header in the JSON of `odradek consume --json`.
 type storedRecord struct {

@@ -176,6 +176,13 @@ func launch(options []Option, logLine func(string)) (*Broker, error) {
 		defer time.AfterFunc(stopLimit, kill).Stop()
 		<-ended
 	}
+	// Use would refuse the directory too, but only after the application has begun to read it.
+	if len(ofUse.services) > 0 || ofUse.between != "" {
+		if _, err := send[any](broker, "POST /test/claim", nil); err != nil {
+			broker.Close()
+			return nil, fmt.Errorf("odradek: %w", err)
+		}
+	}
 	return broker, nil
 }
 

@@ -10,14 +10,15 @@ import (
 const (
 	serviceOption = "--service="
 	betweenOption = "--between="
-	strictOption  = "--strict"
+	strictOption  = "--strict="
 )
 
 // useOptions are the options for Use.
 type useOptions struct {
 	services []string
 	between  string
-	isStrict bool
+	// strict is empty if the broker chooses.
+	strict string
 }
 
 // take returns whether a flag is one of these options.
@@ -26,8 +27,8 @@ func (u *useOptions) take(flag string) bool {
 		u.services = append(u.services, group)
 	} else if step, found := strings.CutPrefix(flag, betweenOption); found {
 		u.between = step
-	} else if flag == strictOption {
-		u.isStrict = true
+	} else if choice, found := strings.CutPrefix(flag, strictOption); found {
+		u.strict = choice
 	} else {
 		return false
 	}
@@ -40,8 +41,11 @@ func Service(group string) Option { return Option{serviceOption + group} }
 // Between says whether Use begins a test with "clear" or with "reset". By default it resets only without a Service.
 func Between(step string) Option { return Option{betweenOption + step} }
 
-// Strict makes Use fail a test that causes a warning that tests may affect each other.
-func Strict() Option { return Option{strictOption} }
+// Strict makes Use fail a test that causes a warning that tests may affect each other. That is the default with a Service.
+func Strict() Option { return Option{strictOption + "true"} }
+
+// Lenient turns Strict off, so that such a warning is only logged.
+func Lenient() Option { return Option{strictOption + "false"} }
 
 // Use gives a shared broker to one test, which begins with its services ready and its topics empty. When the test ends,
 // Use waits until the services have finished its records, and fails it if one of them has crashed. Without a Service or
@@ -60,8 +64,8 @@ func (b *Broker) UseWithQuiet(t testing.TB, quiet time.Duration) {
 func (b *Broker) use(t testing.TB, end fields) {
 	t.Helper()
 	begin := fields{"title": t.Name(), "services": strings.Join(b.ofUse.services, ","), "between": b.ofUse.between}
-	if b.ofUse.isStrict {
-		begin["strict"] = true
+	if b.ofUse.strict != "" {
+		begin["strict"] = b.ofUse.strict == "true"
 	}
 	// Without a limit, the broker gives a service more time for its first join.
 	if b.timeout != defaultTimeout {

@@ -47,6 +47,7 @@ export type {
   DefinitionOptions,
   PartDefinition,
   TopicDefinition,
+  TopicOf,
 } from './tools/controls/topic-definition.ts'
 export type { FindingKind, PublicFinding as Finding } from './tools/findings/finding.ts'
 export type {

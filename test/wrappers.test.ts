@@ -53,7 +53,8 @@ t.test(
         ],
       })),
     )
-    const fields = [...new Set(operations.flatMap(({ fields }) => fields))]
+    // Only Node.js has defineTopic, whose settings `create` carries.
+    const fields = [...new Set(operations.flatMap(({ fields }) => fields))].filter((name) => name !== 'create')
     t.ok(fields.includes('timeoutMs') && fields.includes('delayMs'), 'the fields of queries and of bodies are found')
 
     for (const { language, source, routesOf = quotedRoutes, spell = (name: string) => `"${name}"` } of WRAPPERS) {

@@ -34,7 +34,8 @@ function chaos(args, { env = {} } = {}) {
     execFile(process.execPath, command, settings, (error, stdout, stderr) => {
       const code = error?.code ?? error?.signal ?? 0
       const report = stdout === '' ? undefined : JSON.parse(stdout)
-      if (report !== undefined && code === (report.verdicts.length > 0 ? 2 : 0)) resolve({ ...report, stderr })
+      if (report !== undefined && code === (report.verdicts.length > 0 ? 2 : report.provedNothing ? 3 : 0))
+        resolve({ ...report, stderr })
       else reject(new Error(`odradek chaos ended with ${code}\n${report?.text ?? ''}${stderr.slice(-3000)}`))
     })
   })

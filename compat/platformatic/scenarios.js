@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { PARTITIONERS } from '../../dist/protocol/records/partitioner.js'
 import { commonScenarios, numbered, sharedEvenly, values } from '../lib/node-scenarios.js'
 import { eventually, run, scenario } from '../lib/runner.js'
 import { connectAdmin, consume, produce, withAdmin } from './client.js'
@@ -163,6 +164,16 @@ scenario('groups: the admin client alters and lists offsets', async ({ bootstrap
       .map(({ value }) => value),
   )
   await admin.close()
+})
+
+scenario('keys: the partitioner platformatic places each key as the library does', async ({ bootstrap, unique }) => {
+  const topic = unique('keys')
+  const admin = connectAdmin(bootstrap)
+  await admin.createTopics({ topics: [topic], partitions: 3, replicas: 1 }).finally(() => admin.close())
+  const messages = Array.from({ length: 300 }, (_, at) => ({ key: `${'Müller'.slice(at % 7)}${at}`, value: 'v' }))
+  await produce({ bootstrap, topic, messages })
+  const received = await consume({ bootstrap, topic, count: messages.length })
+  for (const { key, partition } of received) assert.equal(PARTITIONERS.platformatic(Buffer.from(key), 3), partition)
 })
 
 await run('platformatic')

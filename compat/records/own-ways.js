@@ -8,8 +8,6 @@ export const recordsOf = (kind) =>
   KINDS[kind].rows.map(({ key, value }) => ({ key: dataOf(key), value: dataOf(value), headers: HEADERS }))
 
 const ofControls = (controlsOf) => ({
-  // Without a format, JSON has JavaScript's numbers.
-  rounds: true,
   write: (site, topic, kind) => controlsOf(site).topic(topic).produce(recordsOf(kind)),
   async read(site, topic) {
     const messages = await controlsOf(site).topic(topic).messages()

@@ -76,14 +76,9 @@ async function check(folder, [name, way], site) {
   const read = way.program ? await runJob(folder, way, { reads: topics }, site?.env) : {}
   for (const topic of topics) {
     const kind = kindOf(topic)
-    const rounded = (text) => (way.rounds && kind === 'plain' ? JSON.stringify(JSON.parse(text)) : text)
-    const normalRows = (rows, convert = String) =>
-      rows.map(({ key, value }) => [normal(key, kind), normal(convert(value), kind)])
+    const normalRows = (rows) => rows.map(({ key, value }) => [normal(key, kind), normal(String(value), kind)])
     const rows = read[topic] ?? (await way.read(site, topic, kind))
-    assert.deepEqual(
-      { name, topic, rows: normalRows(rows) },
-      { name, topic, rows: normalRows(KINDS[kind].rows, rounded) },
-    )
+    assert.deepEqual({ name, topic, rows: normalRows(rows) }, { name, topic, rows: normalRows(KINDS[kind].rows) })
   }
   return topics.length
 }

@@ -8,13 +8,17 @@ export function partitionOfKey(key: Uint8Array, partitions: number): number {
   return (murmur2(key) & 0x7fffffff) % partitions
 }
 
-/** The partition of a key by the default partitioners of Kafka's Java client, of librdkafka, of Sarama and of kafkajs 1. */
+/**
+ * The partition of a key by the default partitioners of Kafka's Java client, of librdkafka, of Sarama, of kafkajs 1
+ * and of @platformatic/kafka.
+ */
 export const PARTITIONERS = {
   murmur2: partitionOfKey,
   crc32: (key: Buffer, partitions: number): number => (crc32(key) >>> 0) % partitions,
   // Sarama takes the remainder of the signed hash.
   fnv1a: (key: Buffer, partitions: number): number => Math.abs(fnv1a(key) % partitions),
   'kafkajs-legacy': (key: Buffer, partitions: number): number => (inexactMurmur2(key) & 0x7fffffff) % partitions,
+  platformatic: (key: Buffer, partitions: number): number => (murmur2(key) >>> 0) % partitions,
 }
 
 const fnv1a = (data: Uint8Array): number =>

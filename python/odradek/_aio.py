@@ -121,7 +121,7 @@ class AsyncControls:
         *,
         services: str | Iterable[str] = (),
         between: Literal["clear", "reset"] | None = None,
-        strict: bool = False,
+        strict: bool | None = None,
         quiet: float | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[Self]:

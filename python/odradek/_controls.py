@@ -160,7 +160,7 @@ class Controls:
         *,
         services: str | Iterable[str] = (),
         between: Literal["clear", "reset"] | None = None,
-        strict: bool = False,
+        strict: bool | None = None,
         quiet: float | None = None,
         timeout: float | None = None,
     ) -> Use[Self]:
@@ -170,7 +170,7 @@ class Controls:
         `services`, and those that `wait_for_group` has declared.
 
         `between` says whether the test begins with a clear or a reset. By default it is a reset only without services.
-        With `strict`, a warning that tests may affect each other raises ServiceError too.
+        With `strict`, which is the default with services, a warning that tests may affect each other raises too.
 
         `title` names the test in messages; pytest supplies it. `timeout` limits the wait at the beginning, and `quiet`
         is the time without writes at the end.

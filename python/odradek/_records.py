@@ -32,11 +32,16 @@ class Message:
 
     def json(self) -> Any:
         """Returns the value parsed as JSON, or None for a tombstone."""
+        if self.value is None:
+            return None
+        place = f"{self.topic}-{self.partition} at offset {self.offset}"
         try:
-            return None if self.value is None else json.loads(self.value)
+            data = json.loads(self.value)
         except ValueError as error:
-            place = f"{self.topic}-{self.partition} at offset {self.offset}"
             raise ValueError(f"the value of {place} is not JSON ({error}): {self.value!r:.100}") from None
+        if data is None:
+            raise ValueError(f"the value of {place} is the JSON null, which is no tombstone, and deletes no key")
+        return data
 
 
 @dataclass(frozen=True)
@@ -64,7 +69,7 @@ def decoded_message_of(record: dict[str, Any]) -> DecodedMessage:
 def _data_of(record: dict[str, Any], name: str) -> Any:
     stored, part = _decoded(record, name), record["parts"].get(name)
     if stored is None or part is None:
-        return None if stored is None else stored.decode(errors="replace")
+        return None if stored is None else stored.decode(errors="surrogateescape")
     return stored if part["by"] == "bytes" else json.loads(part["json"], parse_float=_fraction)
 
 

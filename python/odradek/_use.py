@@ -21,15 +21,14 @@ class Use(Generic[Used]):
         title: str | None,
         services: str | None,
         between: str | None,
-        strict: bool,
+        strict: bool | None,
         quiet_ms: int | None,
         timeout_ms: int | None,
     ) -> None:
         self._used = used
         self._http = http
         self._title = title
-        # An older broker refuses a field that it does not know.
-        self._options = {"services": services, "between": between, "strict": strict or None, "timeout_ms": timeout_ms}
+        self._options = {"services": services, "between": between, "strict": strict, "timeout_ms": timeout_ms}
         self._quiet_ms = quiet_ms
 
     def __enter__(self) -> Used:

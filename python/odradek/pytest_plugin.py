@@ -1,7 +1,7 @@
 """Fixtures that pytest finds by itself. Tests with equal options share a process, which is reset between them."""
 
 from collections.abc import Callable, Iterator
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from copy import deepcopy
 from pathlib import Path
 from typing import Any
@@ -39,22 +39,29 @@ class _Shared:
 
     def for_test(self, options: Options) -> Iterator[Any]:
         if self._running is not None and self._running.is_running and options == self._options:
-            try:
+            with self._stopping_at_errors():
                 self._running.reset(nodes=True)
-            except BaseException:
-                # Only this test fails: the next test gets a new process.
-                self.stop()
-                raise
         else:
             self.stop()
             self._running = self._start(**options)
             self._options = deepcopy(options)
+            with self._stopping_at_errors():
+                self._running._http.post("test", "claim")
         yield self._running
         # The services that `use()` has found or declared would outlast a reset.
         if self._running._was_used:
             self.stop()
         elif self._running.is_running:
             current.release(self._running._http)
+
+    @contextmanager
+    def _stopping_at_errors(self) -> Iterator[None]:
+        """Only this test fails: the next test gets a new process."""
+        try:
+            yield
+        except BaseException:
+            self.stop()
+            raise
 
     def stop(self) -> None:
         if self._running is not None:

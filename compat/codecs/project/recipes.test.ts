@@ -2,10 +2,13 @@
 import { readFileSync } from 'node:fs'
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf'
 import { AvroDeserializer, AvroSerializer, SchemaRegistryClient, SerdeType } from '@confluentinc/schemaregistry'
+import { type as ark } from 'arktype'
 import avro from 'avsc'
-import { connect } from 'odradek'
+import { connect, defineTopic } from 'odradek'
 import { withBroker } from 'odradek/vitest'
+import * as v from 'valibot'
 import { expect, onTestFinished } from 'vitest'
+import { z } from 'zod'
 import { orders as byAvsc } from './avsc.js'
 import { serve } from './billing.js'
 import { ordersAt } from './confluent.js'
@@ -61,4 +64,21 @@ test("Confluent's serializers", async ({ broker }) => {
   await broker.topic(orders).produce([{ value: ORDER }])
   const [{ value }] = await broker.topic({ ...orders, name: 'answers' }).waitForMessages(1)
   expect([value.orderId, value.cents]).toEqual([ORDER.orderId, 1000])
+})
+
+test('Zod, Valibot and ArkType each define a topic', async ({ broker }) => {
+  for (const topic of [
+    broker.topic(defineTopic('zod', { value: z.strictObject({ cents: z.number() }) })),
+    broker.topic(defineTopic('valibot', { value: v.strictObject({ cents: v.number() }) })),
+    broker.topic(defineTopic('arktype', { value: ark({ cents: 'number', '+': 'reject' }) })),
+  ]) {
+    await topic.produce([{ value: { cents: 500 } }])
+    const cents: number[] = (await topic.messages()).map(({ value }) => value.cents)
+    expect(cents).toEqual([500])
+    await expect(topic.produce([{ value: { cents: '5' as never } }])).rejects.toThrow(
+      /does not fit the schema: cents: /,
+    )
+    await broker.produce(topic.name, [{ value: { cents: 500, card: '4111' } }])
+    await expect(topic.messages()).rejects.toThrow(/offset 1 .* does not fit the schema.*card/)
+  }
 })

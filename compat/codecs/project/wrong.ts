@@ -1,6 +1,6 @@
 // Exactly the lines that end with "wrong" or "typo" must fail. A typo must get a short error.
 import { create } from '@bufbuild/protobuf'
-import { connect, defineTopic, type RunningBroker, startBroker, startCluster } from 'odradek'
+import { connect, defineTopic, type RunningBroker, startBroker, startCluster, type TopicOf } from 'odradek'
 import { withBroker } from 'odradek/vitest'
 import { z } from 'zod'
 import { orders as byAvsc } from './avsc.js'
@@ -35,6 +35,13 @@ takes<string>((await broker.topic(untyped).waitForMessages(1))[0].value) // wron
 takes<string>((await broker.topic(defineTopic('a')).waitForMessages(1))[0].value) // wrong
 await broker.topic(defineTopic('a')).produce([{ value: { any: 'thing' } }])
 
+takes<TopicOf<typeof invoices>>(broker.topic(invoices))
+takes<TopicOf<typeof invoices>>(broker.topic(orders)) // wrong
+takes<number[]>((await broker.messages(invoices)).map(({ value }) => value.cents))
+await broker.waitForMessages(invoices, ({ value }) => value.cents > 0)
+await broker.produce(invoices, [{ value: { cents: '5' } }]) // wrong
+await broker.activity.events({ topic: invoices })
+
 const anyName = JSON.parse('"orders"')
 await broker.topic(anyName).produce([{ value: {}, valueSubject: 'orders-value' }])
 takes<typeof withBroker>(() => anyName)
@@ -48,6 +55,7 @@ const users = defineTopic('users', {
 const [user] = await broker.topic(users).waitForMessages(1)
 takes<Date | null>(user.value)
 takes<Date>(user.value) // wrong
+takes<Date[]>((await broker.topic(users).messages({ latest: true })).map(({ value }) => value))
 await broker.topic(users).produce([user, { ...user, value: null }])
 await broker.topic(users).produce([{ key: { id: '1' }, value: null }]) // wrong
 

@@ -1,6 +1,7 @@
 package helper
 
 import (
+	"encoding/json"
 	"fmt"
 	"odradektest"
 	"os"
@@ -128,6 +129,32 @@ func TestLatestReadsATable(t *testing.T) {
 	equal(t, found, broker.Messages(t, "stock")[4:])
 }
 
+func TestDifferentBytesAreNeverEqual(t *testing.T) {
+	broker := start(t, odradektest.Formats(`{"packed":{"value":"msgpack"}}`))
+	broker.Produce(t, "ids", odradektest.Record{Value: []byte(`{"ID":9007199254740993,"Rest":[9007199254740993,5]}`)},
+		odradektest.Record{Value: []byte("null")})
+	var found struct {
+		ID   int64
+		Rest []any
+	}
+	messages := broker.Messages(t, "ids")
+	messages[0].JSON(t, &found)
+	equal(t, []any{found.ID, found.Rest}, []any{int64(9007199254740993), []any{json.Number("9007199254740993"), 5.0}})
+	failsWith(t, "no tombstone", func(t testing.TB) { messages[1].JSON(t, &found) })
+	broker.Produce(t, "packed", odradektest.Record{ValueJSON: struct{ A []byte }{[]byte{255}}})
+	equal(t, broker.Messages(t, "packed")[0].Value, []byte{0x81, 0xa1, 'A', 0xc4, 1, 255})
+}
+
+func TestADirectoryWithRecordsIsRefused(t *testing.T) {
+	directory := odradektest.Flags("--data-dir=" + t.TempDir())
+	own := start(t, directory)
+	own.Produce(t, "notes", odradektest.Record{Value: []byte("mine")})
+	own.Close()
+	_, err := odradektest.Launch(directory, odradektest.Service("billing"))
+	equal(t, strings.Contains(fmt.Sprint(err), "no fixture has created it"), true)
+	failsWith(t, "no fixture has created it", odradektest.Start(t, directory).Use)
+}
+
 func TestSchemasEncodeAndDecode(t *testing.T) {
 	schema := filepath.Join(t.TempDir(), "order.avsc")
 	equal(t, os.WriteFile(schema, []byte(`{"type":"record","name":"Order","fields":[{"name":"id","type":"int"}]}`), 0o600), nil)
@@ -202,7 +229,7 @@ func TestClusterWithAControllerLosesTwoBrokers(t *testing.T) {
 
 func TestChaosGivesAVerdict(t *testing.T) {
 	cluster := start(t, odradektest.Brokers(3), odradektest.Topic("orders", 1))
-	equal(t, cluster.Chaos(t, odradektest.Chaos{Seed: 7, Duration: 3 * time.Second, Patience: 5 * time.Second}), 7)
+	equal(t, cluster.Chaos(t, odradektest.Chaos{Seed: 7, Duration: 3 * time.Second, Patience: 5 * time.Second, Lenient: true}), 7)
 	send(t, connect(t, cluster), "paid")
 	cluster.Processed(t, "orders", "order-1")
 	cluster.ProcessedAt(t, "orders", 0, 0)

@@ -15,7 +15,7 @@ abstract class SpringCases extends Cases {
     }
 
     @SpringBootTest
-    @Odradek(topics = {"orders", "invoices"}, services = "billing")
+    @Odradek(topics = {"orders", "invoices"}, services = "${SERVICES}")
     static class On1 extends SpringCases {}
 
     @SpringBootTest
@@ -23,8 +23,12 @@ abstract class SpringCases extends Cases {
     static class On3 extends SpringCases {}
 
     @SpringBootTest
-    @Odradek(topics = {"orders", "invoices"}, services = "${SERVICES}", strict = true)
-    static class Strict extends SpringCases {}
+    @Odradek(topics = {"orders", "invoices"}, services = "billing", strict = false)
+    static class Lenient extends SpringCases {}
+
+    @SpringBootTest
+    @Odradek(topics = {"orders", "invoices"}, services = "billing", seeds = "prices=${SEED}")
+    static class Seeded extends SpringCases {}
 
     @SpringBootTest
     @Odradek(topics = {"orders", "invoices"}, between = Between.CLEAR, strict = true)

@@ -4,5 +4,5 @@ import { z } from 'zod'
 export const orders = defineTopic('orders', { value: { subject: 'orders-value' } })
 
 export const invoices = defineTopic('invoices', {
-  value: z.object({ orderId: z.string(), cents: z.number(), paymentId: z.string() }),
+  value: z.strictObject({ orderId: z.string(), cents: z.number(), paymentId: z.string() }),
 })

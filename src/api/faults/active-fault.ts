@@ -2,6 +2,7 @@ import { OffsetFetchRequest } from '../../../protocol/api/09-offset-fetch.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import type { ErrorCode } from '../../../protocol/errors.ts'
 import { isFromNode } from '../../base/request.ts'
+import type { Named } from '../../base/topic-name.ts'
 import { CONSOLE_CLIENT_ID } from '../../clients/identity.ts'
 import type { Handler, RequestContext } from '../handler.ts'
 import type { Fault, FaultOptions, HitOptions } from './fault.ts'
@@ -52,7 +53,7 @@ interface Definition {
   readonly apiKey: number
   readonly effect: Effect
   readonly description: string
-  readonly options: FaultOptions
+  readonly options: Named<FaultOptions>
 }
 
 /** A fault that a test has injected. This class decides which requests the fault affects, and counts those requests. */
@@ -63,7 +64,7 @@ export class ActiveFault implements Fault {
   hits = 0
   readonly #api: string
   readonly #apiKey: number
-  readonly #options: FaultOptions
+  readonly #options: Named<FaultOptions>
   readonly #wait: Wait
   readonly #onEnd: (fault: ActiveFault) => void
   #waiting: readonly Waiting[] = []

@@ -1,5 +1,6 @@
 import { API_TABLE } from '../../../protocol/api/index.ts'
 import type { Type } from '../../../protocol/schema/types.ts'
+import type { Named } from '../../base/topic-name.ts'
 import { MODULUS } from './active-fault.ts'
 import type { FaultOptions } from './fault.ts'
 import type { Effect } from './faults.ts'
@@ -8,7 +9,7 @@ import { PARTITION_LISTS, TOPIC_KEYS } from './split-request.ts'
 const OPTIONS = ['topic', 'partition', 'clientId', 'times', 'probability', 'seed', 'handled']
 
 /** Throws for options that do not exist, and for options with which the fault could never match a request. */
-export function checkFaultOptions(api: string, effect: Effect, options: FaultOptions): void {
+export function checkFaultOptions(api: string, effect: Effect, options: Named<FaultOptions>): void {
   const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name))
   if (unknown !== undefined)
     throw new TypeError(`a fault has no option ${unknown}; the options are ${OPTIONS.join(', ')}`)

@@ -1,3 +1,4 @@
+import type { TopicName } from '../../base/topic-name.ts'
 import type { CheckedName } from './checked-name.ts'
 import type { ApiName, ErrorName } from './names.ts'
 
@@ -14,7 +15,7 @@ export interface FaultOptions {
    * Restricts the fault to requests that name this topic. An injected error then affects only the partitions of this
    * topic.
    */
-  readonly topic?: string
+  readonly topic?: TopicName
   readonly partition?: number
   /** Restricts the fault to the requests of clients with this id. */
   readonly clientId?: string

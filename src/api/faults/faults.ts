@@ -1,6 +1,7 @@
 import { API_TABLE } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { nearestName } from '../../base/nearest-name.ts'
+import { type Named, withTopicNames } from '../../base/topic-name.ts'
 import { noSuch } from '../../base/words.ts'
 import { CloseConnection, type Handler, type RequestContext } from '../handler.ts'
 import { ActiveFault, type Wait } from './active-fault.ts'
@@ -109,7 +110,8 @@ export class InjectedFaults implements Faults {
     return this.#active.some(({ isForNode }) => isForNode)
   }
 
-  #add(api: string, effect: Effect, what: string, options: FaultOptions): Fault {
+  #add(api: string, effect: Effect, what: string, given: FaultOptions): Fault {
+    const options = withTopicNames(given)
     const key = apiKeyOf(api)
     checkFaultOptions(api, effect, options)
     if (effect.kind === 'error') this.#codes.add(effect.code)
@@ -198,7 +200,7 @@ function known(table: Readonly<Record<string, number>>, name: string, what: stri
   )
 }
 
-function describe(api: string, what: string, { topic, partition, clientId }: FaultOptions): string {
+function describe(api: string, what: string, { topic, partition, clientId }: Named<FaultOptions>): string {
   const of =
     topic === undefined ? '' : ` for topic ${topic}${partition === undefined ? '' : `, partition ${partition}`}`
   return `${api}: ${what}${of}${clientId === undefined ? '' : ` for client ${clientId}`}`

@@ -56,7 +56,10 @@ const CHAOS_OPTIONS = {
   },
   'exactly-once': { type: 'boolean', default: false, describe: 'a key that reaches the output twice is a verdict' },
   allow: { type: 'string', array: true, nargs: 1, describe: 'kinds of verdict to accept, such as doubled,gave-up' },
-  strict: { type: 'boolean', describe: 'exit with 3 if the run proved nothing [default: on with --feed]' },
+  strict: {
+    type: 'boolean',
+    describe: 'exit with 3 if the run proved nothing; --no-strict exits with 0 [default: on]',
+  },
   patience: {
     type: 'string',
     default: '60s',
@@ -84,7 +87,7 @@ const chaosFlags = (yargs: Argv) =>
     .parserConfiguration({ 'populate--': true, 'parse-positional-numbers': false })
     .options({ ...CHAOS_OPTIONS, ...CLUSTER_OPTIONS, seed: CHAOS_OPTIONS.seed })
     .epilogue(
-      'The exit code is 0 if nothing was found, 2 for a verdict, 3 if a strict run proved nothing, and 1 if the run itself failed.',
+      'The exit code is 0 if nothing was found, 2 for a verdict, 3 if the run proved nothing, and 1 if the run itself failed.',
     )
 
 /**

@@ -1,4 +1,5 @@
-import type { ChaosControls, ChaosOptions, ChaosReport } from '../../tools/chaos/controls.ts'
+import { type Named, withTopicNames } from '../../base/topic-name.ts'
+import type { ChaosControls, ChaosOptions, ChaosReport, ProcessedRecord } from '../../tools/chaos/controls.ts'
 import type { ChaosTarget } from '../../tools/chaos/disrupted-cluster.ts'
 import type { ChaosRun, RunHooks } from '../../tools/chaos/run.ts'
 
@@ -25,7 +26,10 @@ export class ClusterChaos {
       this.#report ??= this.#judge(this.#current('verdict'))
       return this.#report
     },
-    processed: async (records) => (await this.#current('processed')).recorder.processed(records),
+    processed: async (records) =>
+      (await this.#current('processed')).recorder.processed(
+        (Array.isArray(records) ? records.map(withTopicNames) : records) as Named<ProcessedRecord>[],
+      ),
   }
 
   /**

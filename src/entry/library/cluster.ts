@@ -122,6 +122,7 @@ export class Cluster {
         logger: this.#warnings,
         waitTimeoutMs: setup.waitTimeoutMs,
         formats: setup.formats,
+        dataDirs: this.dataDirs,
         initialData: () => this.#initialData,
         nodes: () => this.#components,
         members: () => this.nodes.map((node) => node.forTests()),

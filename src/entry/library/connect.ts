@@ -1,9 +1,11 @@
 import { isObject } from '../../base/json/value.ts'
+import { withTopicNames } from '../../base/topic-name.ts'
 import { withCallSite, withCallSites } from '../../tools/controls/call-site.ts'
 import { isTestContext } from '../../tools/controls/clear.ts'
 import type { MessageTest, MessageWaitOptions } from '../../tools/controls/controls.ts'
+import { Encodings } from '../../tools/controls/encodings.ts'
 import type { ControlsAddress } from '../../tools/controls/remote/call-route.ts'
-import { type TypedRead, topicControl } from '../../tools/controls/typed-topic.ts'
+import { type TypedRead, topicControl, withDefinitions } from '../../tools/controls/typed-topic.ts'
 import { ConfigError } from './errors.ts'
 import { checkOptions } from './option-checks.ts'
 import type { ConnectOptions, RemoteControls, RemoteFault } from './remote-types.ts'
@@ -30,8 +32,15 @@ export function connect(
     withCallSite(async (...args: unknown[]) =>
       (await import('../../tools/controls/remote/call-route.ts')).callRoute(address, name, args),
     )
+  const encodings = new Encodings()
+  const removing =
+    (control: string, call: Call): Call =>
+    (...args) => {
+      encodings.end(control)
+      return call(...args)
+    }
   return {
-    ...recordControls(address),
+    ...recordControls(address, encodings),
     faults: faultControls(route),
     clock: {
       now: async () => (await route('GET /clock')()).now,
@@ -53,21 +62,23 @@ export function connect(
     waitForIdle: route('GET /idle'),
     waitForPartition: route('GET /topics/{topic}/partitions/{partition}'),
     moveLeader: route('POST /topics/{topic}/leader'),
-    clear: (given) => route('POST /clear')(isTestContext(given) ? {} : given),
-    reset: (given?: { readonly nodes?: boolean | undefined }) => route('POST /reset')({ nodes: given?.nodes === true }),
-    beginTest: route('POST /test/begin'),
+    clear: removing('clear()', (given) => route('POST /clear')(isTestContext(given) ? {} : given)),
+    reset: removing('reset()', (given) => route('POST /reset')({ nodes: given?.nodes === true })),
+    claimData: route('POST /test/claim'),
+    beginTest: removing('beginTest()', route('POST /test/begin')),
     endTest: route('POST /test/end'),
     testSummary: route('POST /test/summary'),
     snapshot: (name = 'default') => route('POST /snapshots/{name}')(name),
-    restore: (name = 'default') => route('POST /snapshots/{name}/restore')(name),
+    restore: removing('restore()', (name = 'default') => route('POST /snapshots/{name}/restore')(name)),
     chaos: (given = {}) =>
       route('POST /chaos')({
         ...given,
+        feed: Array.isArray(given.feed) ? given.feed.map(withTopicNames) : given.feed,
         duration: durationText(given.duration),
         patience: durationText(given.patience),
       }),
     verdict: route('GET /verdict'),
-    processed: route('POST /processed'),
+    processed: (records) => route('POST /processed')(Array.isArray(records) ? records.map(withTopicNames) : records),
     nodes: route('GET /nodes'),
     node: (id) => ({
       kill: () => route('POST /nodes/{id}/kill')(id),
@@ -109,6 +120,7 @@ function faultControls(route: Routes): RemoteControls['faults'] {
 
 function recordControls(
   address: ControlsAddress,
+  encodings: Encodings,
 ): Pick<RemoteControls, 'produce' | 'messages' | 'waitForMessages' | 'topic'> {
   const remote = () => import('../../tools/controls/remote/remote-records.ts')
   const formatOf = ({ decode }: { decode?: boolean }) => (decode ? 'decoded-parts' : 'records')
@@ -121,10 +133,10 @@ function recordControls(
     const of = ({ decoding, convert }: TypedRead) =>
       ({ address, topic: name, format: `${decoding}-parts`, convert }) as const
     return {
-      produce: (records) => produce(name, records),
+      produce: async (records, create) => (await remote()).produce(address, name, records, create),
       messages: async (options, read) => (await remote()).messages(of(read), options),
       waitForMessages: async (goal, options, read) => (await remote()).waitForMessages(of(read), goal, options),
     }
-  })
-  return { ...withCallSites({ produce, messages, waitForMessages }), topic }
+  }, encodings)
+  return { ...withDefinitions(withCallSites({ produce, messages, waitForMessages }), topic), topic }
 }

@@ -12,21 +12,30 @@ import { isDefinition, listedTopic, topicToCreate } from './topics-option.ts'
 export async function withDefinitions(list: readonly unknown[], given: StatedFormats | undefined) {
   const topics: TopicToCreate[] = []
   const formats = new Map(given)
-  for (const item of list) {
-    if (!isDefinition(item)) {
-      topics.push(listedTopic(item))
-      continue
-    }
+  const named = list.flatMap((item) => (isDefinition(item) ? [] : listedTopic(item)))
+  for (const item of list.filter(isDefinition)) {
     const { topic, stated } = await resolved(item).catch((cause) => {
       throw cause instanceof TypeError || cause instanceof RangeError
         ? new ConfigError(cause.message, { cause })
         : cause
     })
-    topics.push(topic)
+    topics.push(named.filter(({ name }) => name === topic.name).reduce(joined, topic))
     checkAgreement(item.name, stated, given?.get(item.name))
     if (Object.keys(stated).length > 0) formats.set(item.name, { ...statedOf(formats, item.name), ...stated })
   }
-  return { topics, formats }
+  return { topics: [...named.filter((one) => !topics.some(({ name }) => name === one.name)), ...topics], formats }
+}
+
+/** A name such as `orders:3` may add to the definition of its topic. */
+function joined(defined: TopicToCreate, named: TopicToCreate): TopicToCreate {
+  const [partitions, replicationFactor] = (['partitions', 'replicationFactor'] as const).map((field) => {
+    if (defined[field] === -1 || named[field] === -1 || defined[field] === named[field])
+      return Math.max(defined[field], named[field])
+    throw new ConfigError(
+      `topic ${named.name}: its definition and its name in topics differ in ${field}; list only the definition`,
+    )
+  })
+  return { ...defined, partitions: partitions!, replicationFactor: replicationFactor! }
 }
 
 async function resolved(definition: TopicDefinition) {

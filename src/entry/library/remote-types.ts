@@ -62,6 +62,8 @@ export interface RemoteControls extends Omit<TestControls, 'faults' | 'clock' | 
   readonly activity: Pick<Activity, 'events'> & {
     readonly [Name in 'requests' | 'clients' | 'producers' | 'transactions']: Promised<Activity[Name]>
   } & { groupEvents(groupId: string): ReturnType<Promised<Activity['groupEvents']>> }
+  /** Rejects if the data directory had records, and no fixture has created it. `beginTest` does so too. */
+  claimData(): Promise<void>
   /** Waits until the declared services are ready, and empties the topics. Without services, it resets the broker. */
   beginTest(options?: BeginTestOptions): Promise<void>
   /** Ends the faults, and waits until the services have finished the work of the test. */

@@ -64,8 +64,9 @@ export interface FixtureOptions<Running, Name extends string = string, Instances
   /** Variables that `process.env` has from before the start of the services to the end. */
   env?: Environment<Running>
   /**
-   * What happens between two tests. `clear`, the default, empties the topics while the services run. `reset` stops them,
-   * returns to the state after the start, and starts them again. With `nothing`, tests may run concurrently.
+   * What happens between two tests. `clear` empties the topics while the services run. `reset` stops them, returns to
+   * the state after the start, and starts them again. With `nothing`, tests may run concurrently. The default is `reset`
+   * with seeds or `load`, and otherwise `clear`.
    */
   between?: 'clear' | 'reset' | 'nothing'
   /**
@@ -73,7 +74,7 @@ export interface FixtureOptions<Running, Name extends string = string, Instances
    * test waits 100 ms if a service is a command or has no group.
    */
   quietMs?: number
-  /** Whether a warning that tests may affect each other fails the test that causes it. */
+  /** Whether a warning that tests may affect each other fails the test that causes it. Default: true with services. */
   strict?: boolean
 }
 

@@ -50,10 +50,12 @@ export class Fixture {
   #session: Session | undefined
 
   constructor(starter: Starter, given: Options = {}) {
-    const { services = {}, between = 'clear', env, quietMs, strict = false, ...ofBroker } = given
-    if (!BETWEEN.includes(between)) throw new ConfigError(`between ${between}: choose one of ${BETWEEN.join(', ')}`)
-    if (typeof strict !== 'boolean') throw new ConfigError(`strict must be true or false, got ${strict}`)
-    if (strict && between === 'nothing')
+    const { services = {}, between, env, quietMs, strict: givenStrict, ...ofBroker } = given
+    if (between !== undefined && !BETWEEN.includes(between))
+      throw new ConfigError(`between ${between}: choose one of ${BETWEEN.join(', ')}`)
+    if (givenStrict !== undefined && typeof givenStrict !== 'boolean')
+      throw new ConfigError(`strict must be true or false, got ${givenStrict}`)
+    if (givenStrict && between === 'nothing')
       throw new ConfigError("strict needs between: 'clear' or 'reset', since with 'nothing' tests share their records")
     if (!isObject(services as unknown))
       throw new ConfigError(
@@ -63,6 +65,7 @@ export class Fixture {
     if (quietMs !== undefined && !(Number.isFinite(quietMs) && quietMs >= 0))
       throw new ConfigError(`quietMs must be a number of milliseconds, 0 or more, got ${quietMs}`)
     checkEnvironment('env', env)
+    const strict = givenStrict ?? (Object.keys(services).length > 0 && between !== 'nothing')
     this.name = starter.name
     this.#starter = starter
     this.#options = { services, between, env, quietMs, strict, ofBroker }

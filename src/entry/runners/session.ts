@@ -1,6 +1,6 @@
 import { temporaryDirectoryOf } from '../../base/system/temporary-directory.ts'
 import { contentsOf } from '../../tools/controls/isolation/service-health.ts'
-import { type EndedTest, type Outcome, Settler, strictText } from '../../tools/controls/isolation/settler.ts'
+import { type EndedTest, type Outcome, Settler, type Step, strictText } from '../../tools/controls/isolation/settler.ts'
 import type { Report } from '../../tools/controls/report/report.ts'
 import { type TestRun, testRuns } from '../../tools/controls/test-run.ts'
 import { DEFAULT_QUIET_MS } from '../../tools/controls/waits/idle-wait.ts'
@@ -14,9 +14,10 @@ import { Service } from './service.ts'
 /** Less than the limit of a stop, since a server may close only when a client that is listed above it has left. */
 const STOP_IN_ORDER_MS = 12_000
 const WITH_RESET = "with between: 'reset'"
-const WORDING = { consequence: 'is replaced', withReset: WITH_RESET, withSeeds: WITH_RESET }
+const WORDING = { consequence: 'is replaced', withReset: WITH_RESET, withoutStrict: 'with strict: false' }
 
-export interface SessionOptions extends Required<Omit<FixtureOptions<Running>, 'env' | 'quietMs'>> {
+export interface SessionOptions extends Required<Omit<FixtureOptions<Running>, 'env' | 'quietMs' | 'between'>> {
+  readonly between: FixtureOptions<Running>['between']
   readonly quietMs: number | undefined
   readonly env: Environment<Running> | undefined
   readonly ofBroker: CommonOptions
@@ -47,6 +48,7 @@ export class Session {
     this.#options = options
     this.#settler = new Settler(this.run, WORDING)
     this.run.defaults.quietMs = options.quietMs
+    this.run.defaults.isStrict = options.strict
     this.run.sources.view.waits.failure = () => (this.#failsWaits ? this.#crashes[0] : undefined)
   }
 
@@ -55,6 +57,7 @@ export class Session {
     const { running, run } = this
     const { env, services, ofBroker } = this.#options
     try {
+      if (this.#options.between !== 'nothing') run.data.claim()
       const dir = temporaryDirectoryOf(run.sources.view.nodes()[0]?.logs.usage()[0]?.path ?? '')
       if (dir !== undefined) this.#cleanups.push(removeAfterDeath(dir))
       const variables = await variablesFor(running, env)
@@ -137,8 +140,10 @@ export class Session {
       // The report of a failure shows the moment of the failure.
       const report = hasFailed ? await run.report() : undefined
       await endCalls?.()
-      const stopsAll = between === 'reset' && services.every(({ canStop }) => canStop)
-      const test = { title, hasFailed, awaitsCommits: between === 'clear', quietMs: this.#quietMs, stopsAll, isStrict }
+      const stopsAll = this.#step === 'reset' && services.every(({ canStop }) => canStop)
+      // A reset that only brings back the seeds does not excuse a service that hangs.
+      const awaitsCommits = between !== 'reset' && between !== 'nothing'
+      const test = { title, hasFailed, awaitsCommits, quietMs: this.#quietMs, stopsAll, isStrict }
       if (run.sources.view.hasBroker)
         for (const service of services) if (!service.isRunning || service.hasExited) await service.groups.removeDead()
       const mends = services.length > 0 && between !== 'nothing'
@@ -156,6 +161,10 @@ export class Session {
     }
   }
 
+  get #step(): Step | 'nothing' {
+    return this.#options.between ?? this.#settler.usualStep(this.#services.some(({ canStop }) => !canStop))
+  }
+
   get #crashes(): string[] {
     return this.#services.flatMap(({ crash }) => crash ?? [])
   }
@@ -168,7 +177,7 @@ export class Session {
 
   async #judgeLeftovers(test: EndedTest): Promise<string[]> {
     const services = this.#services
-    const clears = this.#options.between === 'clear'
+    const clears = this.#step.startsWith('clear')
     const suspects = services.flatMap(({ name, omitsGroups }) => (omitsGroups ? name : []))
     // An empty list of groups says that the user knows of the others.
     const isSilenced = suspects.length === 0 && services.some(({ groups }) => groups.entries.length === 0)
@@ -217,7 +226,8 @@ export class Session {
       if (service.hasExited) service.replace('crashed')
     }
     await this.#stopSpent()
-    if (between === 'reset' || (between === 'clear' && !(await this.#settler.clear(this.running, strict)))) {
+    const step = this.#step
+    if (step !== 'nothing' && !(await this.#settler.clear(this.running, step, strict))) {
       await this.#stop(this.#services)
       await this.running.reset({ nodes: true })
     }
@@ -233,7 +243,7 @@ export class Session {
       await this.#stop(left.filter(({ isSpent }) => isSpent))
       left = left.filter(({ isSpent }) => !isSpent)
       const test = { title: undefined, hasFailed: false, awaitsCommits: true, quietMs: 0 }
-      if (this.#options.between === 'clear') markSpent(left, await this.#settler.settle(left, test))
+      if (this.#step.startsWith('clear')) markSpent(left, await this.#settler.settle(left, test))
     }
   }
 

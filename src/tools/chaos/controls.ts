@@ -1,3 +1,4 @@
+import type { TopicName } from '../../base/topic-name.ts'
 import type { Judgement } from './verdicts/verdict.ts'
 
 // This file declares the types with which users' tests control a chaos run, which injects failures into a cluster.
@@ -8,7 +9,7 @@ import type { Judgement } from './verdicts/verdict.ts'
  * number. Without `file` and `records`, each record has its number as the key, and a value that fits the topic's schema.
  */
 export interface ChaosFeed {
-  readonly topic: string
+  readonly topic: TopicName
   /** The path of a file with one JSON record in each line, as for the seed of a topic. */
   readonly file?: string | undefined
   /** Records as for `produce()`, or the text of such a file. */
@@ -47,7 +48,7 @@ export interface ChaosOptions {
   readonly feedRate?: number | undefined
   /** The kinds of verdict to accept, such as `doubled`. The report lists these under `allowed`. */
   readonly allow?: readonly string[] | undefined
-  /** If true, `verdict()` rejects if the run has no verdict and proved nothing. The default is true with a feed. */
+  /** If true, `verdict()` rejects if the run has no verdict and proved nothing. The default is true. */
   readonly strict?: boolean | undefined
   /**
    * If true, processing a record twice is reported as a problem. A record counts as processed twice if its key occurs
@@ -63,8 +64,8 @@ export interface ChaosOptions {
 
 /** Identifies an input record that the application has processed, either by its position or by its key. */
 export type ProcessedRecord =
-  | { readonly topic: string; readonly partition: number; readonly offset: number }
-  | { readonly topic: string; readonly key: string }
+  | { readonly topic: TopicName; readonly partition: number; readonly offset: number }
+  | { readonly topic: TopicName; readonly key: string }
 
 /**
  * The outcome of a chaos run, in which failures are injected into a cluster. `verdicts` lists the problems that were

@@ -1,6 +1,7 @@
 // This file reads the records that a feed repeats, and puts the running number into them.
 import { isInternalTopic } from '../../api/internal-topics.ts'
 import { isObject } from '../../base/json/value.ts'
+import { withTopicNames } from '../../base/topic-name.ts'
 import { readRecordText } from '../initial-data/seeds.ts'
 import { checkOptionNames } from '../local-cluster/waits.ts'
 import { recordsToWrite } from '../records/given-records.ts'
@@ -21,17 +22,18 @@ export interface FeedSource {
 }
 
 /** Reads and checks one feed. The error for an invalid record names its line. */
-export function feedSource(option: string, feed: ChaosFeed): FeedSource {
+export function feedSource(option: string, given: ChaosFeed): FeedSource {
+  const feed = withTopicNames(given)
   if (!isObject(feed as unknown) || typeof feed.topic !== 'string')
     throw new TypeError(`each ${option} needs a topic, as in { topic: 'orders' }`)
   checkOptionNames(feed, ['topic', 'file', 'records'])
-  const { topic, file, records: given } = feed
+  const { topic, file, records: listed } = feed
   if (!/^[\w.-]{1,249}$/.test(topic) || isInternalTopic(topic))
     throw new TypeError(`${option} ${topic}: this is not the name of a topic that clients can write to`)
-  if (file === undefined && given === undefined) return { topic, records: undefined }
-  if (file !== undefined && given !== undefined) throw new TypeError(`${option} ${topic}: give either file or records`)
+  if (file === undefined && listed === undefined) return { topic, records: undefined }
+  if (file !== undefined && listed !== undefined) throw new TypeError(`${option} ${topic}: give either file or records`)
   const source = file ?? `the feed of ${topic}`
-  const content = file === undefined ? given : readRecordText(String(file), 'feed')
+  const content = file === undefined ? listed : readRecordText(String(file), 'feed')
   const records = typeof content === 'string' ? parse(content, source) : recordsToWrite(content, source)
   if (records.length > 0) return { topic, records }
   throw new TypeError(`${source} has no records: write one in each line, such as {"key":"${PLACEHOLDER}","value":"a"}`)

@@ -75,7 +75,7 @@ export function chaosSettings(
     patienceMs: positiveMs(spelled('patience'), patience),
     feeds,
     feedRate,
-    isStrict: options.strict ?? feeds.length > 0,
+    isStrict: options.strict ?? true,
     rules: {
       expect: [...new Set(expect)].map((text) => expectationOf(spelled('expect'), text)),
       exactlyOnce,

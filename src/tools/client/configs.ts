@@ -92,12 +92,19 @@ export async function alterConfigs(
   const unsafeTopics = changes.filter(isUnsafeChange).map(({ resourceName }) => resourceName)
   guardInternalTopics('configure', unsafeTopics, options)
   const outcomes: Outcome[] = []
-  for (const [brokerId, ofBroker] of groupBy(changes, brokerIdOf)) {
-    const request = { resources: ofBroker.map(withOperations), validateOnly: false }
-    const { responses } = await (await senderFor(client, brokerId)).send(API_KEY.INCREMENTAL_ALTER_CONFIGS, request)
-    for (const response of responses) outcomes.push({ ...response, about: resourceText(response) })
-  }
+  for (const [brokerId, ofBroker] of groupBy(changes, brokerIdOf))
+    outcomes.push(...(await sendConfigChanges(await senderFor(client, brokerId), ofBroker)))
   return outcomes
+}
+
+/** Like `alterConfigs`, at one broker and without the guard of internal topics. */
+export async function sendConfigChanges(
+  sender: Pick<Client, 'send'>,
+  changes: readonly ConfigChanges[],
+): Promise<Outcome[]> {
+  const request = { resources: changes.map(withOperations), validateOnly: false }
+  const { responses } = await sender.send(API_KEY.INCREMENTAL_ALTER_CONFIGS, request)
+  return responses.map((response) => ({ ...response, about: resourceText(response) }))
 }
 
 const isUnsafeChange = ({ resourceType, resourceName, configs }: ConfigChanges): boolean =>

@@ -1,4 +1,5 @@
 import type { Offset } from '../../base/brand.ts'
+import type { Named } from '../../base/topic-name.ts'
 import type { TopicImage } from '../../metadata/image.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { commitOffsets, committedOffsets } from '../client/group-offsets.ts'
@@ -17,7 +18,7 @@ export const isTestContext = (given: unknown): boolean =>
   typeof given === 'function' || typeof (given as { test?: unknown } | null)?.test === 'function'
 
 /** @throws TypeError, RangeError */
-export function topicsToClear(view: ClusterView, options: ClearOptions): TopicImage[] {
+export function topicsToClear(view: ClusterView, options: Named<ClearOptions>): TopicImage[] {
   checkOptionNames(options, ['topics', 'timeoutMs'])
   checkNames('topics', options.topics, 'orders')
   const topics = options.topics?.map((name) => view.topic(name)) ?? view.topics.filter((topic) => !isOfBroker(topic))

@@ -1,12 +1,13 @@
 import type { RequestFilter, SeenRequest } from '../../api/activity/seen-request.ts'
 import type { Faults } from '../../api/faults/fault.ts'
+import type { TopicName } from '../../base/topic-name.ts'
 import type { GroupEvent } from '../../coordinator/group/group-event.ts'
 import type { ClusterEvent, EventKind } from '../../journal/events.ts'
 import type { PublicFinding as Finding, FindingKind } from '../findings/finding.ts'
 import type { GroupState, ProducedRecord, WaitOptions } from '../local-cluster/types.ts'
 import type { PlainFormat } from '../records/format-types.ts'
 import type { DecodedMessage, Message, StoredMessage } from '../records/message-types.ts'
-import type { TopicDefinition, TopicOf } from './topic-definition.ts'
+import type { MessageOf, TopicDefinition, TopicOfParts } from './topic-definition.ts'
 import type { StandardSchema, TypedMessage, TypedRecord, TypedTopic } from './topic-types.ts'
 
 // This file declares the types of the API through which a user's test controls the broker. These types are published
@@ -22,6 +23,7 @@ export type {
   SeenRequest,
   StandardSchema,
   StoredMessage,
+  TopicName,
   TypedMessage,
   TypedRecord,
   TypedTopic,
@@ -65,7 +67,7 @@ export type SeenEvent<Kind extends EventKind = EventKind> = ClusterEvent<Kind> &
 
 /** An event must fit every field that is given. A `gap` fits every topic, group and client. */
 export interface EventSelection<Kind extends EventKind = EventKind> {
-  readonly topic?: string | undefined
+  readonly topic?: TopicName | undefined
   readonly groupId?: string | undefined
   readonly clientId?: string | undefined
   readonly kind?: Kind | undefined
@@ -147,7 +149,7 @@ export interface LagWaitOptions extends WaitOptions {
    * The topics to check for lag. The default is the topics to which the group's members subscribe. If the group has no
    * members, the default is the topics that it had last, and those for which it has committed offsets.
    */
-  readonly topics?: readonly string[]
+  readonly topics?: readonly TopicName[]
 }
 
 export interface IdleWaitOptions extends WaitOptions {
@@ -157,14 +159,14 @@ export interface IdleWaitOptions extends WaitOptions {
    */
   readonly groups?: readonly string[] | undefined
   /** Topics whose lag, writes and transactions do not count, such as a heartbeat. */
-  readonly ignoreTopics?: readonly string[] | undefined
+  readonly ignoreTopics?: readonly TopicName[] | undefined
   /** For how many milliseconds nothing may be written after the last commit. The default is 100. */
   readonly quietMs?: number | undefined
 }
 
 export interface ClearOptions extends WaitOptions {
   /** The topics to empty. The default is all but those of the broker, such as `_schemas`. */
-  readonly topics?: readonly string[] | undefined
+  readonly topics?: readonly TopicName[] | undefined
 }
 
 export interface ResetOptions {
@@ -263,11 +265,20 @@ export interface TestControls {
    * call. If any record is invalid, nothing is written.
    */
   produce(topic: string, records: readonly RecordToProduce[]): Promise<ProducedRecord[]>
+  /** With a definition, `produce`, `messages` and `waitForMessages` are those of `topic(definition)`. */
+  produce<Key, Value, Tombstones>(
+    definition: TopicDefinition<Key, Value, Tombstones>,
+    records: Parameters<TopicOfParts<Key, Value, Tombstones>['produce']>[0],
+  ): Promise<ProducedRecord[]>
+  // `Parameters` and `ReturnType` take the last signature.
+  produce(topic: string, records: readonly RecordToProduce[]): Promise<ProducedRecord[]>
   /** Returns a topic whose values are written and read as objects. Nothing checks them against `Value`. */
   topic<Value = unknown>(name: string): TypedTopic<Value>
   // A name of the type `any` takes the first signature, so this one must not come first.
   /** Returns the topic of a result of `defineTopic`, with the types of its keys and values. */
-  topic<Key, Value, Tombstones>(definition: TopicDefinition<Key, Value, Tombstones>): TopicOf<Key, Value, Tombstones>
+  topic<Key, Value, Tombstones>(
+    definition: TopicDefinition<Key, Value, Tombstones>,
+  ): TopicOfParts<Key, Value, Tombstones>
   /** With a Standard Schema, such as one of Zod's, each value that is written or read must fit it. */
   topic<Input, Output>(name: string, schema: StandardSchema<Input, Output>): TypedTopic<Input, Output>
   /**
@@ -283,6 +294,10 @@ export interface TestControls {
   messages(topic: string, options: ReadOptions & DecodeOptions): Promise<DecodedMessage[]>
   /** @deprecated A value without a schema id is text, whatever `Value` says. `topic<Value>(name)` gives the object. */
   messages<Value = unknown>(topic: string, options: ReadOptions & DecodeOptions): Promise<DecodedMessage<Value>[]>
+  messages<Key, Value, Tombstones>(
+    definition: TopicDefinition<Key, Value, Tombstones>,
+    options?: ReadOptions,
+  ): Promise<MessageOf<Key, Value, Tombstones>[]>
   messages(topic: string, options: ReadOptions): Promise<StoredMessage[]>
   /**
    * Waits for records in a topic. If `goal` is a number, resolves with all of the topic's records once there are at
@@ -300,6 +315,11 @@ export interface TestControls {
     goal: number | ((message: DecodedMessage<Value>) => unknown),
     options: MessageWaitOptions & DecodeOptions,
   ): Promise<DecodedMessage<Value>[]>
+  waitForMessages<Key, Value, Tombstones>(
+    definition: TopicDefinition<Key, Value, Tombstones>,
+    goal: number | ((message: MessageOf<Key, Value, Tombstones>) => unknown),
+    options?: MessageWaitOptions,
+  ): Promise<MessageOf<Key, Value, Tombstones>[]>
   waitForMessages(topic: string, goal: number | MessageTest, options?: MessageWaitOptions): Promise<StoredMessage[]>
   /**
    * Resolves when every member of a group has its partitions and its positions, so that it gets a record that is
@@ -323,9 +343,9 @@ export interface TestControls {
    * Resolves when a partition has the given leader and ISR, and all live brokers know it. By default it rejects after 10
    * seconds.
    */
-  waitForPartition(topic: string, partition: number, options?: PartitionWaitOptions): Promise<PartitionState>
+  waitForPartition(topic: TopicName, partition: number, options?: PartitionWaitOptions): Promise<PartitionState>
   /** Moves the leadership of a partition to the node `nodeId`, which must have a replica of the partition. */
-  moveLeader(topic: string, partition: number, nodeId: number): Promise<void>
+  moveLeader(topic: TopicName, partition: number, nodeId: number): Promise<void>
   /**
    * Removes the records of topics while an application keeps running. Topics, schemas, members and producers stay, and
    * offsets go on counting. Also ends the faults and empties `activity`. It waits for open transactions.

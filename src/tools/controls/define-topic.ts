@@ -28,10 +28,11 @@ export function defineTopic<
 export const isStandardSchema = (part: unknown): part is StandardSchema =>
   typeof (part as Partial<StandardSchema> | undefined)?.['~standard']?.validate === 'function'
 
-/** A Standard Schema is no codec, although some have these two methods too. */
+/** A Standard Schema is no codec, although some have these two methods too. ArkType may throw if they are read. */
 export function isCodec(part: unknown): part is Codec {
+  if (isStandardSchema(part)) return false
   const { encode, decode } = (part ?? {}) as Partial<Codec>
-  return (encode ?? decode) !== undefined && !isStandardSchema(part)
+  return (encode ?? decode) !== undefined
 }
 
 /** The formats are checked when they are loaded, and the other options by the start that creates the topic. */

@@ -5,11 +5,12 @@ import { warnOnce } from '../../base/system/warn-once.ts'
 import type { RecordPart } from '../../registry/records/framing.ts'
 import { loadSerdes } from '../local-cluster/cluster-records.ts'
 import { beforeConversion, originOf } from '../records/copies.ts'
-import { asRangeError, partOf, type TypedDecoding } from '../records/decode-parts.ts'
+import { asRangeError, partOf, storedNull, type TypedDecoding } from '../records/decode-parts.ts'
 import type { Format, SubjectFormat } from '../records/format-types.ts'
 import { recordsToWrite } from '../records/given-records.ts'
 import type { DecodedMessage } from '../records/message-types.ts'
 import { convertedMessage, decodedMessage, placeOf, withPart } from '../records/messages.ts'
+import { dataOf } from '../records/read-parts.ts'
 import type { Serdes } from '../records/serdes.ts'
 import { PARTS, type StatedTopic } from '../records/stated-formats.ts'
 import type { StoredMessage } from './controls.ts'
@@ -83,7 +84,8 @@ class DefinedRecords {
     if (isStandardSchema(how)) {
       const input = beforeConversion(record, part, how)
       // An unchanged key is the text that was read, which has fitted already.
-      if (input === record || part === 'value') await fitted(how, input[part], `${place}: the ${part}`)
+      if (input === record || part === 'value' || typeof input.key !== 'string')
+        await fitted(how, input[part], `${place}: the ${part}`)
       return input
     }
     if (!isSubject(how) || ArrayBuffer.isView(data) || isCopyIn(this.#definition.name, record)) return record
@@ -130,7 +132,11 @@ class DefinedRecords {
   async #converted(message: DecodedMessage, part: RecordPart): Promise<DecodedMessage> {
     const [how, place] = [this.#definition[part], placeOf(message, part)]
     const by = originOf(message)!.parts?.[part]?.by
-    if (isCodec(how)) return withPart(message, part, await decoded(how, message.bytes[part]!, place))
+    if (isCodec(how)) {
+      const data = await decoded(how, message.bytes[part]!, place)
+      if (data === null) throw storedNull(message, part)
+      return withPart(message, part, data)
+    }
     if (isStandardSchema(how)) {
       const data =
         by === undefined
@@ -142,7 +148,7 @@ class DefinedRecords {
       throw new RangeError(
         `${place} has no schema id of the broker's registry, although its definition names ${how.subject}`,
       )
-    if (how === undefined && part === 'key' && typeof message.key !== 'string')
+    if (how === undefined && part === 'key' && !(typeof message.key === 'string' && message.key.isWellFormed()))
       throw new RangeError(`${place} is not text: give defineTopic the option key`)
     return message
   }
@@ -166,7 +172,7 @@ const withBytes = (record: Fields, part: RecordPart, bytes: Buffer | null): Fiel
 const fittedText = (schema: StandardSchema, text: string, place: string): Promise<unknown> =>
   fitted(schema, text, place).catch((error) => {
     try {
-      return fitted(schema, JSON.parse(text), place)
+      return fitted(schema, dataOf({ json: text, by: 'guess' }), place)
     } catch {
       throw error
     }

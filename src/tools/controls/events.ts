@@ -1,5 +1,6 @@
 // Gives a test the events that `odradek watch` prints. It is loaded at the first use.
 import { isObject } from '../../base/json/value.ts'
+import { withTopicNames } from '../../base/topic-name.ts'
 import { Account } from '../../journal/account.ts'
 import { type ClusterEvent, fits } from '../../journal/events.ts'
 import { lineOf } from '../../journal/line.ts'
@@ -16,7 +17,7 @@ export function eventsOf(journals: readonly NodePages[], selection: EventSelecti
   if (!isObject(selection as unknown))
     throw new TypeError("the filter of events is an object such as { topic: 'orders' }")
   checkOptionNames(selection, ['topic', 'groupId', 'clientId', 'kind', 'withTools'])
-  const { topic, groupId, clientId, kind, withTools } = selection
+  const { topic, groupId, clientId, kind, withTools } = withTopicNames(selection)
   if (kind !== undefined && !EVENT_KINDS.includes(kind))
     throw new TypeError(`there is no kind of event ${kind}; the kinds are ${EVENT_KINDS.join(', ')}`)
   const [topics, groupIds, clientIds] = [topic, groupId, clientId].map((name) => (name === undefined ? [] : [name]))

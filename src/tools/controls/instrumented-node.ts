@@ -33,6 +33,7 @@ export function instrumentedNode(
     logger: warnings,
     waitTimeoutMs,
     formats: setup.formats,
+    dataDirs: setup.dataDirs,
     initialData: () => setup,
     nodes: () => (node.components ? [node.components] : []),
   })

@@ -9,11 +9,11 @@ import { type Logger, silentLogger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
 import { endOfTurn } from '../../base/time.ts'
+import { type Named, nameOfTopic, withTopicNames } from '../../base/topic-name.ts'
 import type { NodeHooks } from '../../node/hooks.ts'
 import type { NodeComponents } from '../../node/node-components.ts'
 import type { PublicFinding as Finding } from '../findings/finding.ts'
 import { type InitialData, writeInitialData } from '../initial-data/initial-data.ts'
-import type { SeededTopic } from '../initial-data/seeds.ts'
 import { moveLeader, replaceTopics } from '../local-cluster/cluster-admin.ts'
 import { ClusterView, type FaultyNodes } from '../local-cluster/cluster-view.ts'
 import { produce } from '../local-cluster/produce.ts'
@@ -38,14 +38,15 @@ import type {
   FindingsOptions,
   IdleWaitOptions,
   ProducedRecord,
-  RecordToProduce,
   ResetOptions,
   RunningNode,
   TestControls,
   WaitOptions,
 } from './controls.ts'
+import { Encodings } from './encodings.ts'
 import type { HttpChaos } from './http/chaos-routes.ts'
 import type { Controlled } from './http/http-routes.ts'
+import { DataClaim } from './isolation/data-claim.ts'
 import type { RemoteTests } from './isolation/remote-tests.ts'
 import { TestNotes } from './isolation/test-notes.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
@@ -53,7 +54,7 @@ import type { Report } from './report/report.ts'
 import { Snapshots } from './snapshots.ts'
 import { testClock } from './test-clock.ts'
 import { createTestRun, testRuns, type WaitDefaults } from './test-run.ts'
-import { topicControl } from './typed-topic.ts'
+import { type TopicSettings, topicControl, withDefinitions } from './typed-topic.ts'
 import { expectStop, waitForGroup, waitForNoLag } from './waits/group-waits.ts'
 import { waitForIdle } from './waits/idle-wait.ts'
 import { type MessageSources, messagesOf, PagedReads, typedReads, waitForMessages } from './waits/message-waits.ts'
@@ -73,6 +74,8 @@ export interface InstrumentsOptions {
   /** The time limit of a test's waits that have none of their own. */
   readonly waitTimeoutMs?: number | undefined
   readonly formats?: StatedFormats | undefined
+  /** The log directories of all nodes, which have not started yet. */
+  readonly dataDirs: readonly string[]
   /**
    * Returns the data that the cluster was started with: topics, schemas, and the files written by `odradek dump`. A
    * test's call to `reset()` restores this data.
@@ -113,6 +116,7 @@ export class Instruments {
   readonly #sources: GroupSources & MessageSources
   readonly #pagedReads: PagedReads
   readonly #defaults: WaitDefaults
+  readonly #encodings = new Encodings()
   readonly #notes = new TestNotes()
   readonly #traffic = new ConsumerTraffic()
   readonly #earlyAcks = new EarlyAcks()
@@ -180,20 +184,21 @@ export class Instruments {
     const topic = topicControl((name) => {
       const reads = typedReads(this.#sources, name)
       return {
-        produce: (records) => controls.produce(name, records as RecordToProduce[]),
+        produce: (records, create) => this.#produce(name, records, create),
         messages: reads.messages,
         waitForMessages: (goal, given, read) => reads.waitForMessages(goal, this.#timed(given), read),
       }
-    })
-    this.controls = { ...withCallSites(controls), topic }
+    }, this.#encodings)
+    const named = withCallSites(controls)
+    this.controls = { ...named, ...withDefinitions(named, topic), topic }
     testRuns.set(
       this.#faults,
       createTestRun({
         sources: { ...this.#sources, positions: this.#positions, traffic: this.#traffic },
         notes: this.#notes,
         defaults: this.#defaults,
-        seededTopics: () =>
-          options.initialData().topics.flatMap(({ name, seed }: SeededTopic) => (seed?.length ? name : [])),
+        data: new DataClaim(system.disk, options.dataDirs),
+        initialData: options.initialData,
         report: () => this.#report(),
         system,
         logger,
@@ -221,6 +226,7 @@ export class Instruments {
         messages: (topic, options) => this.#pagedReads.messages(topic, this.#timed(options)),
         changes: (...args) => this.#pagedReads.changes(...args),
       },
+      produce: (...args) => this.#produce(...args),
       tests: () => this.#loadRemoteTests(),
       members: this.#options.members,
       chaos: this.#options.chaos?.controls,
@@ -285,19 +291,19 @@ export class Instruments {
     return { ...options, timeoutMs: options.timeoutMs ?? waitTimeoutMs }
   }
 
-  #withQuiet(options: IdleWaitOptions): IdleWaitOptions {
+  #withQuiet(options: Named<IdleWaitOptions>): Named<IdleWaitOptions> {
     const { quietMs } = this.#defaults
     if (quietMs === undefined || !isObject(options as unknown)) return options
     return { ...options, quietMs: options.quietMs ?? quietMs }
   }
 
-  async #produce(name: string, given: unknown): Promise<ProducedRecord[]> {
+  async #produce(name: string, given: unknown, create?: TopicSettings): Promise<ProducedRecord[]> {
     const view = this.#view
     this.#idleWarnings.expectWrites()
     this.#notes.hasActivity = true
     this.#writes++
     try {
-      const written = await produce(view, name, given, this.#system.clock.wallMs(), this.#wallMs)
+      const written = await produce(view, name, given, this.#system.clock.wallMs(), this.#wallMs, create)
       this.#idleWarnings.testWrote(name)
       this.#known.testWrote(name)
       return written
@@ -344,7 +350,7 @@ export class Instruments {
         return this.#findings(options)
       },
       report: async () => (await this.#report())(),
-      produce: (...args) => this.#produce(...args),
+      produce: ((topic: string, records: unknown) => this.#produce(topic, records)) as TestControls['produce'],
       messages: ((topic: string, options?: object) =>
         messagesOf(view, noteRead(topic, options), options)) as TestControls['messages'],
       waitForMessages: ((topic: string, goal: number, options?: object) =>
@@ -356,11 +362,17 @@ export class Instruments {
         )) as TestControls['waitForMessages'],
       waitForGroup: (groupId, options) => waitForGroup(sources, this.#positions, groupId, this.#timed(options)),
       expectStop: (groupId) => expectStop(sources, groupId),
-      waitForIdle: (options) => waitForIdle({ ...sources, clock, warnings }, this.#withQuiet(this.#timed(options))),
-      waitForNoLag: (groupId, options) => waitForNoLag(sources, groupId, this.#timed(options)),
-      waitForPartition: (topic, index, options) => waitForPartition(view, topic, index, this.#timed(options)),
-      moveLeader: (...args) => moveLeader(view, ...args),
-      clear: (options = {}) => this.#inTurn(() => this.#clear(this.#timed(isTestContext(options) ? {} : options))),
+      waitForIdle: (options) =>
+        waitForIdle(
+          { ...sources, clock, warnings, isStrict: this.#defaults.isStrict === true },
+          this.#withQuiet(this.#timed(withTopicNames(options))),
+        ),
+      waitForNoLag: (groupId, options) => waitForNoLag(sources, groupId, this.#timed(withTopicNames(options))),
+      waitForPartition: (topic, index, options) =>
+        waitForPartition(view, nameOfTopic(topic), index, this.#timed(options)),
+      moveLeader: (topic, ...args) => moveLeader(view, nameOfTopic(topic), ...args),
+      clear: (options = {}) =>
+        this.#inTurn(() => this.#clear(this.#timed(isTestContext(options) ? {} : withTopicNames(options)))),
       // Other keys are not refused, since `beforeEach(broker.reset)` passes the context of the test runner.
       reset: (options: ResetOptions = {}) => this.#inTurn(() => this.#reset(options?.nodes === true)),
       snapshot: (name = DEFAULT_SNAPSHOT) => this.#inTurn(() => snapshots.take(name)),
@@ -384,8 +396,9 @@ export class Instruments {
     while (clock.wallMs() === realMs) await endOfTurn(timers)
   }
 
-  async #clear(options: ClearOptions): Promise<void> {
+  async #clear(options: Named<ClearOptions>): Promise<void> {
     const topics = topicsToClear(this.#view, options)
+    this.#encodings.end('clear()')
     await this.#endDisruptions()
     // This notes the last record of each service that is gone, while the log has it.
     await goneServices(this.#sources)
@@ -424,6 +437,7 @@ export class Instruments {
   async #replaceData(control: string, replace: () => Promise<void>): Promise<void> {
     const view = this.#view
     const { pause } = this.#faults
+    this.#encodings.end(control)
     const faulty = view.faultyNodes?.describe()
     const hint = faulty && `${faulty}; reset({ nodes: true }) heals and starts all nodes`
     if (hint) this.#options.logger.warn(hint)

@@ -1,8 +1,10 @@
 import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { endOfTurn } from '../../base/time.ts'
+import type { InitialData } from '../initial-data/initial-data.ts'
 import { Waits } from '../local-cluster/waits.ts'
 import type { TestControls } from './controls.ts'
+import type { DataClaim } from './isolation/data-claim.ts'
 import type { HealthSources } from './isolation/service-health.ts'
 import type { TestNotes } from './isolation/test-notes.ts'
 import type { Report } from './report/report.ts'
@@ -13,6 +15,8 @@ const WRITTEN_WITHIN_MS = 2000
 export interface WaitDefaults {
   readonly timeoutMs: number | undefined
   quietMs?: number | undefined
+  /** Whether the running test is strict. */
+  isStrict?: boolean
 }
 
 /** What the fixtures for test runners need beyond the public controls. */
@@ -21,7 +25,8 @@ export interface TestRun {
   readonly system: System
   readonly notes: TestNotes
   readonly defaults: WaitDefaults
-  seededTopics(): string[]
+  readonly data: DataClaim
+  initialData(): InitialData
   /** Makes all waits fail within the milliseconds that `leftMs` returns, unless it returns undefined. */
   limitWaits(leftMs: () => number | undefined): void
   /** Warns of each wait that is pending, so that the report has it. */
@@ -46,7 +51,7 @@ export interface TestRun {
 export const testRuns = new WeakMap<TestControls['faults'], TestRun>()
 
 interface TestRunOptions
-  extends Pick<TestRun, 'sources' | 'system' | 'notes' | 'defaults' | 'seededTopics' | 'report'> {
+  extends Pick<TestRun, 'sources' | 'system' | 'notes' | 'defaults' | 'data' | 'initialData' | 'report'> {
   readonly logger: Pick<Logger, 'warn'>
   /** Whether a call of `produce` has not ended. */
   isWriting(): boolean

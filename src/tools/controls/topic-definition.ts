@@ -121,9 +121,20 @@ type AtLeast<Count, Item> = Count extends 1
       ? [Item, Item, Item, ...Item[]]
       : Item[]
 
-export type TopicOf<Key, Value, Tombstones> = DefinedTopic<
+export type TopicOfParts<Key, Value, Tombstones> = DefinedTopic<
   KeyOf<Key>['input'],
   KeyOf<Key>['output'],
   ValueOf<Value, Tombstones>['input'],
   ValueOf<Value, Tombstones>['output']
 >
+
+export type MessageOf<Key, Value, Tombstones> = DefinedMessage<
+  KeyOf<Key>['output'],
+  ValueOf<Value, Tombstones>['output']
+>
+
+/** What `topic(definition)` returns, as in `TopicOf<typeof orders>`. */
+export type TopicOf<Definition> =
+  Definition extends TopicDefinition<infer Key, infer Value, infer Tombstones>
+    ? TopicOfParts<Key, Value, Tombstones>
+    : never

@@ -12,6 +12,7 @@ import type {
   TestControls,
 } from './controls.ts'
 import { checkDefinition, isStandardSchema } from './define-topic.ts'
+import type { Encodings } from './encodings.ts'
 import type { TopicDefinition } from './topic-definition.ts'
 import type { StandardSchema } from './topic-types.ts'
 import { fitted, recordsWithValues } from './typed-records.ts'
@@ -25,22 +26,25 @@ export interface TypedRead {
   readonly convert: Convert
 }
 
+export type TopicSettings = Pick<TopicDefinition, 'partitions' | 'replicationFactor' | 'config'>
+
 /** A topic in this process or in another. */
 export interface TopicSource {
-  produce(records: readonly unknown[]): Promise<ProducedRecord[]>
+  /** @param create the settings with which the topic is created if it does not exist */
+  produce(records: readonly unknown[], create?: TopicSettings): Promise<ProducedRecord[]>
   messages(options: ReadOptions, read: TypedRead): Promise<StoredMessage[]>
   waitForMessages(goal: number | MessageTest, options: MessageWaitOptions, read: TypedRead): Promise<StoredMessage[]>
 }
 
 /** Returns the control `topic`. */
-export const topicControl = (sourceOf: (name: string) => TopicSource): TestControls['topic'] =>
+export const topicControl = (sourceOf: (name: string) => TopicSource, encodings: Encodings): TestControls['topic'] =>
   ((topic: string | TopicDefinition, schema?: StandardSchema) => {
     if (typeof topic === 'string') return { name: topic, ...withCallSites(namedTopic(schema, sourceOf(topic))) }
     if (!isObject(topic as unknown))
       throw new TypeError(`topic needs a name, such as 'orders', or the result of defineTopic, got ${topic}`)
     if (schema !== undefined) throw new TypeError('topic takes no schema beside a definition: give it to defineTopic')
     checkDefinition(topic)
-    return { name: topic.name, ...withCallSites(definedTopic(topic, sourceOf(topic.name))) }
+    return { name: topic.name, ...withCallSites(definedTopic(topic, sourceOf(topic.name), encodings)) }
   }) as TestControls['topic']
 
 function namedTopic(schema: StandardSchema | undefined, source: TopicSource) {
@@ -72,10 +76,23 @@ function namedTopic(schema: StandardSchema | undefined, source: TopicSource) {
   }
 }
 
-/** Keeps the order of the writes by a definition, although a codec may take its time. */
-const lastEncodings = new WeakMap<TopicDefinition, Promise<unknown>>()
+type RecordControls = Pick<TestControls, 'produce' | 'messages' | 'waitForMessages'>
 
-function definedTopic(definition: TopicDefinition, source: TopicSource) {
+/** Lets these controls take a definition in place of a name, with which they are those of `topic`. */
+export function withDefinitions(named: RecordControls, topic: TestControls['topic']): RecordControls {
+  const control =
+    (name: keyof RecordControls) =>
+    (first: unknown, ...rest: unknown[]) =>
+      isObject(first)
+        ? (async () => Reflect.apply(topic(first as never)[name], undefined, rest))()
+        : Reflect.apply(named[name], undefined, [first, ...rest])
+  return { produce: control('produce'), messages: control('messages'), waitForMessages: control('waitForMessages') }
+}
+
+function definedTopic(definition: TopicDefinition, source: TopicSource, encodings: Encodings) {
+  const { name, partitions, replicationFactor, config } = definition
+  const create =
+    (partitions ?? replicationFactor ?? config) === undefined ? undefined : { partitions, replicationFactor, config }
   const load = async () => (await import('./defined-records.ts')).definedRecords(definition)
   const read = async (): Promise<TypedRead> => {
     const records = await load()
@@ -84,9 +101,7 @@ function definedTopic(definition: TopicDefinition, source: TopicSource) {
   return {
     async produce(given: unknown) {
       const encode = async () => (await load()).toWrite(given, 'produce')
-      const encoding = (lastEncodings.get(definition) ?? Promise.resolve()).then(encode, encode)
-      lastEncodings.set(definition, encoding)
-      return source.produce(await encoding)
+      return source.produce(await encodings.run(name, encode), create as TopicSettings | undefined)
     },
     messages: async (options: ReadOptions = {}) => source.messages(options, await read()),
     waitForMessages: async (goal: number | MessageTest, options: MessageWaitOptions = {}) =>

@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs'
 import type { Logger } from '../../base/logger.ts'
 import { decodeTextFile } from '../../base/text-file.ts'
-import { isDeleted, type TopicConfig } from '../../log/topic-config.ts'
+import { isDeleted, type TopicConfig, topicConfig } from '../../log/topic-config.ts'
 import { ConfigError, type TopicToCreate } from '../../node/config/config-sources.ts'
+import { liftRetention } from '../local-cluster/cluster-admin.ts'
 import type { ClusterView } from '../local-cluster/cluster-view.ts'
 import { prepareWrite, type Write } from '../local-cluster/produce.ts'
 import { inSteps, recordsToWrite } from '../records/given-records.ts'
@@ -56,8 +57,8 @@ function readSeedFile(file: string): PlacedRecord[] {
 
 /**
  * Writes each topic's initial records, called its seed. Only topics that have never been written to are seeded, so that
- * a restart does not create duplicates.
- * @param logger gets a warning if a seed record is older than retention.ms
+ * a restart does not create duplicates, unless the topics have just been cleared.
+ * @param logger gets a warning if a seed record is older than a retention.ms that the user has set. The default is lifted.
  * @throws ConfigError if a record is invalid for its topic. Nothing is written in that case.
  */
 export async function writeSeeds(
@@ -65,15 +66,19 @@ export async function writeSeeds(
   topics: readonly SeededTopic[],
   nowMs: number,
   logger: Logger,
+  state: 'new' | 'cleared' = 'new',
 ): Promise<void> {
   const writes: Write[] = []
-  for (const { name, seed = [] } of topics) {
-    if (seed.length === 0) continue
+  for (const { name, configs, seed = [] } of topics) {
+    if (seed.length === 0 || (state === 'cleared' && view.findTopic(name) === undefined)) continue
     const topic = view.topic(name)
     const logs = (await view.leadersOf(topic)).map(({ partition }) => partition.log)
-    if (logs.some(({ logEndOffset }) => logEndOffset > 0)) continue
-    const expired = firstExpired(seed, logs[0]!.config, nowMs)
-    if (expired !== undefined)
+    if (state === 'new' && logs.some(({ logEndOffset }) => logEndOffset > 0)) continue
+    const { config } = logs[0]!
+    const expired = firstExpired(seed, config, nowMs)
+    const isDefault = !('retention.ms' in configs) && config['retention.ms'] === topicConfig['retention.ms'].default
+    if (expired !== undefined && isDefault) await liftRetention(view, name)
+    else if (expired !== undefined)
       logger.warn(
         `${expired.place} is older than retention.ms of topic ${name}, and may soon be deleted: ` +
           'set retention.ms (for all topics, log.retention.ms) to -1, or remove the timestamps from the seed',

@@ -5,6 +5,8 @@ import { type MetadataImage, RESOURCE, type TopicImage } from '../../metadata/im
 import type { BrokerPart } from '../../node/broker/broker-part.ts'
 import type { TopicToCreate } from '../../node/config/config-sources.ts'
 import type { StartSchema } from '../../registry/schema-files.ts'
+import { sendConfigChanges, topicResource } from '../client/configs.ts'
+import { checkAll } from '../client/outcomes.ts'
 import { electLeaders, reassignPartitions } from '../client/replicas.ts'
 import { deleteTopics } from '../client/topics.ts'
 import { type ClusterView, expectNone, transactionsOf } from './cluster-view.ts'
@@ -90,6 +92,14 @@ export async function applied(view: ClusterView, hasChange: (image: MetadataImag
       await broker?.settled()
     }),
   )
+}
+
+/** Gives a topic retention.ms=-1. */
+export async function liftRetention(view: ClusterView, topic: string): Promise<void> {
+  const { broker } = await view.brokerAtController()
+  const configs = [{ name: 'retention.ms', value: '-1' }]
+  checkAll(await sendConfigChanges(connectionTo(broker), [{ ...topicResource(topic), configs }]))
+  await applied(view, (image) => image.configs.of(RESOURCE.TOPIC, topic).has('retention.ms'))
 }
 
 /** Deletes all topics, including `_schemas`, but not the internal topics of the coordinators. */

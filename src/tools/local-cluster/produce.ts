@@ -2,6 +2,7 @@ import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { buildBatch, type RecordInput } from '../../../protocol/records/build.ts'
+import { isObject } from '../../base/json/value.ts'
 import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
 import { ownLoopTurn } from '../../base/system/loop-turns.ts'
 import { isCompacted, maxBatchBytes, type TopicConfig } from '../../log/topic-config.ts'
@@ -48,6 +49,7 @@ function inOrder<T>(view: ClusterView, topic: string, isLong: boolean, write: ()
  * long list is processed in steps, so that it does not block the event loop.
  *
  * @param nowMs timestamp of records that have none
+ * @param create the settings with which a missing topic is created, whatever `auto.create.topics.enable` says
  */
 export async function produce(
   view: ClusterView,
@@ -55,6 +57,7 @@ export async function produce(
   given: unknown,
   nowMs: number,
   brokerMs: number,
+  create?: NewTopicSettings,
 ): Promise<ProducedRecord[]> {
   const records = [...listOfRecords(given, 'produce')]
   // Serialize the records in chunks, so that a long list does not block the event loop. Do the first chunk
@@ -64,23 +67,47 @@ export async function produce(
     yield first
     yield* inSteps(checkedRecords(records, 'produce', first.length))
   }
-  return inOrder(view, name, first.length < records.length, async () => {
-    // A call with an invalid record must not auto-create the topic, so validate all records first. Iterating over
-    // `steps()` does the validation.
-    if (view.findTopic(name) === undefined) for (const step of steps()) if (step !== first) await ownLoopTurn()
-    return (await prepareWrite(view, await topicToWrite(view, name), steps(), nowMs, brokerMs))()
-  })
+  return inOrder(
+    view,
+    name,
+    first.length < records.length || (create !== undefined && !view.findTopic(name)),
+    async () => {
+      // A call with an invalid record must not auto-create the topic, so validate all records first. Iterating over
+      // `steps()` does the validation.
+      if (view.findTopic(name) === undefined) for (const step of steps()) if (step !== first) await ownLoopTurn()
+      return (await prepareWrite(view, await topicToWrite(view, name, create), steps(), nowMs, brokerMs))()
+    },
+  )
 }
 
 /** Returns a topic, auto-creating it if needed and allowed by `auto.create.topics.enable`. */
-async function topicToWrite(view: ClusterView, name: string): Promise<TopicImage> {
-  if (view.findTopic(name) === undefined) {
+async function topicToWrite(view: ClusterView, name: string, create?: NewTopicSettings): Promise<TopicImage> {
+  if (view.findTopic(name) === undefined && create !== undefined) await createTopic(view, name, create)
+  else if (view.findTopic(name) === undefined) {
     const { broker } = await view.brokerAtController()
     const { errorCode } = (await lookUpTopics(connectionTo(broker), [name], { create: true }))[0]!
     if (errorCode === ErrorCode.INVALID_TOPIC_EXCEPTION) throw new RangeError(`${name} is not a valid name of a topic`)
     if (errorCode === ErrorCode.NONE) await applied(view, ({ topics }) => topics.byName.has(name))
   }
   return view.topic(name)
+}
+
+interface NewTopicSettings {
+  readonly partitions?: number | undefined
+  readonly replicationFactor?: number | undefined
+  readonly config?: Readonly<Record<string, unknown>> | undefined
+}
+
+async function createTopic(view: ClusterView, name: string, settings: NewTopicSettings): Promise<void> {
+  const { partitions = -1, replicationFactor = -1, config = {} } = settings
+  if (!(Number.isInteger(partitions) && Number.isInteger(replicationFactor) && isObject(config)))
+    throw new TypeError(`topic ${name}: partitions and replicationFactor must be whole numbers, and config an object`)
+  const configs = Object.fromEntries(Object.entries(config).map(([key, value]) => [key, String(value)]))
+  const { broker } = await view.brokerAtController()
+  await broker.createTopics([{ name, partitions, replicationFactor, configs }]).catch((cause) => {
+    throw new RangeError(cause.message, { cause })
+  })
+  await applied(view, ({ topics }) => topics.byName.has(name))
 }
 
 /** Writes the records that `prepareWrite` has validated. */

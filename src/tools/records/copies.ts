@@ -1,6 +1,8 @@
 // Finds out what a test has changed in a message that it writes again, so that the rest keeps its bytes.
 import { isUtf8 } from 'node:buffer'
 import { isObject, JsonText } from '../../base/json/value.ts'
+import { inputOfEdit, printOf } from './converted-edit.ts'
+import { exactText } from './exact-text.ts'
 import { jsonText, refuseOpaque, type Warn } from './json-text.ts'
 import type { Message, StoredMessage } from './message-types.ts'
 import { dataOf, exactJsonOf, type ReadPart, type ReadParts } from './read-parts.ts'
@@ -27,19 +29,6 @@ export function keepOrigin({ topic, offset, bytes, key, value, headers, timestam
 export const originOf = ({ headers, timestamp }: Partial<Pick<Message, 'headers' | 'timestamp'>>): Origin | undefined =>
   origins.get(headers!) ?? origins.get(timestamp!)
 
-/** Returns text by which a change of the data can be noticed, or undefined if there is none. */
-export function printOf(data: unknown): string | undefined {
-  try {
-    return JSON.stringify(data, (_, one) =>
-      typeof one === 'bigint' ? `${one}n` : one instanceof Map || one instanceof Set ? [...one] : one,
-    )
-  } catch {
-    return undefined
-  }
-}
-
-const textOf = (bytes: Uint8Array | null): string | null => bytes && Buffer.from(bytes).toString()
-
 function isUnchanged(origin: Origin, part: Part, data: unknown): boolean {
   const read = origin.parts?.[part]
   if (read === undefined) return data === origin[part]
@@ -49,7 +38,7 @@ function isUnchanged(origin: Origin, part: Part, data: unknown): boolean {
 }
 
 /**
- * Undoes the conversion by a Standard Schema, whose output need not be valid input, if the part has not been changed since.
+ * Undoes the conversion by a Standard Schema, whose output need not be valid input, in what has not been changed since.
  * @param schema undoes only a conversion by this schema
  */
 export function beforeConversion(record: Fields, part: Part, schema?: object): Fields {
@@ -57,8 +46,12 @@ export function beforeConversion(record: Fields, part: Part, schema?: object): F
   const converted = origin?.converted?.[part]
   if (!converted || record.offset !== origin.offset || (schema ?? converted.schema) !== converted.schema) return record
   const [print, read] = [printOf(record[part]), origin.parts?.[part]]
-  if (print === undefined || print !== converted.print) return record
-  return { ...record, [part]: read ? dataOf(read) : origin[part] }
+  if (print === undefined || converted.print === undefined) return record
+  if (print === converted.print) return { ...record, [part]: read ? dataOf(read) : origin[part] }
+  // A key may be JSON that nothing but its schema has parsed.
+  const source = read ?? ({ json: origin[part]!, by: 'guess' } as const)
+  if (read === undefined && exactJsonOf(source) === undefined) return record
+  return { ...record, [part]: inputOfEdit(record[part], JSON.parse(converted.print), dataOf(source), part) }
 }
 
 /** Returns the fields of a record. If it is a message or a copy of one, they have the bytes of what is unchanged. */
@@ -117,7 +110,7 @@ function headersOf({ bytes: { headers: stored } }: Origin, given: unknown): unkn
   const kept = stored.flatMap((header): object[] => {
     const { key } = header
     if (!Object.hasOwn(given, key)) return []
-    if (given[key] === textOf(last.get(key)!.value)) return [header]
+    if (given[key] === exactText(last.get(key)!.value)) return [header]
     return header === last.get(key) ? entries(key) : []
   })
   return [...kept, ...Object.keys(given).flatMap((key) => (last.has(key) ? [] : entries(key)))]

@@ -51,12 +51,22 @@ export async function decodeParts(
   return decoded
 }
 
-export function partOf(serdes: Serdes, message: StoredMessage, part: RecordPart): Promise<ReadPart | undefined> {
+export async function partOf(serdes: Serdes, message: StoredMessage, part: RecordPart): Promise<ReadPart | undefined> {
   const bytes = message.bytes as Pick<DecodedRecord, 'key' | 'value' | 'headers'>
-  return serdes
+  const read = await serdes
     .readPart(message.topic, part, bytes[part], bytes.headers)
     .catch(asRangeError(`${placeOf(message, part)} cannot be decoded: `))
+  if (read?.json === 'null') throw storedNull(message, part)
+  return read
 }
+
+/** The error for bytes that decode to null, which a test could not tell from no bytes. */
+export const storedNull = (message: Parameters<typeof placeOf>[0], part: RecordPart): RangeError =>
+  new RangeError(
+    `${placeOf(message, part)} has bytes that stand for null, ${
+      part === 'key' ? 'which is not the same as no key' : 'which is no tombstone, and deletes no key'
+    }: its producer must send no ${part} at all. If it is meant, read the topic without decoding`,
+  )
 
 export const asRangeError = (prefix: string) => (cause: Error) =>
   Promise.reject(cause.name === 'ValueError' ? new RangeError(prefix + cause.message, { cause }) : cause)
@@ -64,9 +74,9 @@ export const asRangeError = (prefix: string) => (cause: Error) =>
 /** @param mayBeText whether only an object or a list counts as JSON, and any other value stays text */
 function guessed(message: StoredMessage, mayBeText: boolean): ReadPart | undefined {
   const text = message.value!
+  let data: unknown
   try {
-    const data = JSON.parse(text)
-    return mayBeText && (typeof data !== 'object' || data === null) ? undefined : { json: text, by: 'guess' }
+    data = JSON.parse(text)
   } catch {
     if (mayBeText) return undefined
     const problem = text.startsWith('\0')
@@ -74,4 +84,6 @@ function guessed(message: StoredMessage, mayBeText: boolean): ReadPart | undefin
       : `is not JSON: ${JSON.stringify(text.slice(0, 40))}${text.length > 40 ? '…' : ''}`
     throw new RangeError(`${placeOf(message, 'value')} ${problem}`)
   }
+  if (data === null && !mayBeText) throw storedNull(message, 'value')
+  return mayBeText && (typeof data !== 'object' || data === null) ? undefined : { json: text, by: 'guess' }
 }

@@ -3,9 +3,11 @@ import type { DescriptorProto, FileDescriptorProto } from '@bufbuild/protobuf/wk
 import { lookAlike } from '../../base/nearest-name.ts'
 import { listed } from '../../base/words.ts'
 import { shown } from '../../registry/formats/json.ts'
-import type { SchemaTexts } from '../../registry/formats/parse.ts'
+import { MAX_SCHEMA_BYTES } from '../../registry/formats/limits.ts'
+import { type SchemaTexts, sizeOf } from '../../registry/formats/parse.ts'
 import { builtInFile } from '../../registry/formats/protobuf/built-in.ts'
 import { inScope, isMapEntry } from '../../registry/formats/protobuf/descriptors.ts'
+import { FILE_NAME } from '../../registry/formats/protobuf/files.ts'
 import { pb } from '../../registry/formats/protobuf/library.ts'
 import { type Dependency, SchemaError } from '../../registry/formats/schema.ts'
 import { isBinary } from './guesses.ts'
@@ -13,6 +15,8 @@ import { MISSING_FILE } from './schema-imports.ts'
 
 /** The tag of the field `file` of a set, and that of the field `name` of a file. */
 const FIRST_TAG = 0x0a
+const ANY_FILE = 'google/protobuf/any.proto'
+const OPTIONS_FILE = 'google/protobuf/descriptor.proto'
 
 /** Returns the files of a set, without their custom options. Returns undefined for other bytes, such as text. */
 export function descriptorSetOf(bytes: Buffer): readonly FileDescriptorProto[] | undefined {
@@ -40,7 +44,28 @@ export function textsOfSet(set: readonly FileDescriptorProto[], given: string | 
     for (const next of found ? [...found.dependency, ...found.optionDependency] : []) names.add(next)
   }
   const texts: SchemaTexts = { type: 'PROTOBUF', text: textOf(file), dependencies, isOnlyForData: true }
-  return { texts, message }
+  const others = names.has(ANY_FILE) ? set.filter((one) => one !== file && !names.has(one.name)) : []
+  return { texts: withOthers(texts, file.name, others), message }
+}
+
+/** An `Any` may hold a type of any file of the set. They are added as far as the limit of a schema allows. */
+function withOthers(texts: SchemaTexts, ownName: string, others: readonly FileDescriptorProto[]): SchemaTexts {
+  let leftBytes = MAX_SCHEMA_BYTES - sizeOf(texts)
+  const added = others.flatMap((other) => {
+    if (other.name === OPTIONS_FILE) return []
+    other.dependency = other.dependency.map((name) => (name === ownName ? FILE_NAME : name))
+    const text = textOf(other)
+    leftBytes -= text.length
+    return leftBytes < 0 ? [] : { name: other.name, text }
+  })
+  const known = new Set([FILE_NAME, ...[...texts.dependencies, ...added].map(({ name }) => name)])
+  const imports = new Set(others.flatMap((other) => [...other.dependency, ...other.optionDependency]))
+  const missing = [...imports].flatMap((name) => {
+    if (known.has(name) || builtInFile(name)) return []
+    leftBytes -= MISSING_FILE.length
+    return leftBytes < 0 ? [] : { name, text: MISSING_FILE }
+  })
+  return { ...texts, dependencies: [...texts.dependencies, ...added, ...missing] }
 }
 
 function textOf(file: FileDescriptorProto): string {

@@ -27,8 +27,11 @@ export interface FileFormat {
 
 export type Format = PlainFormat | SubjectFormat | FileFormat
 
-/** The hash that places a key: that of Kafka's Java client and kafkajs, of librdkafka, of Sarama, or of kafkajs's LegacyPartitioner. */
-export type Partitioner = 'murmur2' | 'crc32' | 'fnv1a' | 'kafkajs-legacy'
+/**
+ * The hash that places a key: that of Kafka's Java client and kafkajs, of librdkafka, of Sarama, of kafkajs's
+ * LegacyPartitioner, or of @platformatic/kafka.
+ */
+export type Partitioner = 'murmur2' | 'crc32' | 'fnv1a' | 'kafkajs-legacy' | 'platformatic'
 
 export interface TopicFormats {
   readonly key?: Format | undefined

@@ -117,8 +117,6 @@ function headersAsJson(headers: unknown, warn: Warn): unknown {
 }
 
 function encoded(name: string, data: unknown, warn: Warn, field = name): Record<string, unknown> {
-  if (typeof data === 'string' && field !== 'value' && data.includes('\ufffd'))
-    warn(`"${field}" has U+FFFD, as binary data has that was read as text; give the bytes from message.bytes`)
   if (data === undefined || data === null || typeof data === 'string') return { [name]: data }
   const view = types.isAnyArrayBuffer(data) ? new Uint8Array(data) : data
   if (!ArrayBuffer.isView(view))

@@ -1,6 +1,8 @@
 // Prints the JavaScript data that a test wants to write as JSON, and refuses what would lose its content.
+import { types } from 'node:util'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
-import { isNumber, type Json, withNumbers } from '../../base/json/value.ts'
+import { forJavaScript } from '../../base/json/numbers.ts'
+import { isNumber, type Json } from '../../base/json/value.ts'
 
 /** The error for JSON that does not describe a valid record. */
 export class RecordJsonError extends ExpectedError {
@@ -15,10 +17,10 @@ const LEAST_EXPONENTIAL = 1e21
 export const shown = (json: unknown): string => String(JSON.stringify(json)).replace(/^(.{40}).+/s, '$1...')
 
 /**
- * Returns the JSON text of a key, a value or a header. A bigint is written as its digits.
+ * Returns the JSON text of a key, a value or a header. A bigint is written as its digits, and a Uint8Array as a Buffer is.
  *
  * @param warn gets each field that is written as `{}` although it has content
- * @param original what the data was read from. A number that reading has rounded gets its digits back.
+ * @param original what the data was read from. A number that is unchanged gets its spelling back.
  */
 export function jsonText(json: unknown, field: string, warn?: Warn, original?: Json): string {
   // Booleans and integers take a fast path. A record may have 100,000 headers with such values, and JSON.stringify with
@@ -26,16 +28,17 @@ export function jsonText(json: unknown, field: string, warn?: Warn, original?: J
   if (typeof json === 'boolean' || Number.isSafeInteger(json)) return String(json)
   const refuse = (what: string) => refusal(field, what)
   if (typeof json === 'function' || typeof json === 'symbol') throw refuse(`a ${typeof json}`)
-  const wholes = original === undefined ? undefined : largeWholesOf(original)
   const checked = (name: string, value: unknown, before: Json | undefined): unknown => {
     if (typeof value === 'bigint') return new Digits(value)
-    if (typeof value === 'number') return checkedNumber(value, before, field, wholes)
+    if (typeof value === 'number') return checkedNumber(value, before, field)
+    if (isNumber(before) && typeof value === 'string' && value === forJavaScript(before)) return new Digits(before)
+    if (types.isUint8Array(value)) return Buffer.from(value).toJSON()
     const loss = warn && lossOf(value)
     if (loss) warn(`${name === '' ? '' : `the field ${shown(name)} of `}"${field}" has ${loss}`)
     return value
   }
   try {
-    return stringify(json, original, checked)
+    return stringify(json, original, checked, () => refuse('an invalid date'))
   } catch (error) {
     if (/circular/.test((error as Error)?.message)) throw refuse('a circular reference')
     throw error instanceof RangeError ? new RecordJsonError(`"${field}" is nested too deeply`) : error
@@ -45,25 +48,7 @@ export function jsonText(json: unknown, field: string, warn?: Warn, original?: J
 const refusal = (field: string, what: string) =>
   new RecordJsonError(`"${field}" has ${what}, which JSON cannot hold; write "${field}" as a string`)
 
-/** Maps each double to the one whole number that is rounded to it, or to null if there are several. */
-function largeWholesOf(json: Json): ReadonlyMap<number, bigint | null> {
-  const wholes = new Map<number, bigint | null>()
-  withNumbers(json, (one) => {
-    const double = Number(one)
-    if (typeof one === 'bigint') wholes.set(double, wholes.has(double) && wholes.get(double) !== one ? null : one)
-    return one
-  })
-  return wholes
-}
-
-function checkedNumber(
-  value: number,
-  before: Json | undefined,
-  field: string,
-  wholes?: ReadonlyMap<number, bigint | null>,
-): number | Digits {
-  const whole = wholes?.get(value)
-  if (whole) return new Digits(whole)
+function checkedNumber(value: number, before: Json | undefined, field: string): number | Digits {
   if (isNumber(before) && typeof before !== 'bigint' && Number(before) === value)
     return typeof before === 'number' ? value : new Digits(before)
   if (!Number.isFinite(value)) throw refusal(field, String(value))
@@ -83,11 +68,12 @@ class Digits {
 type Replace = (name: string, value: unknown, before: Json | undefined) => unknown
 
 /** Node 20 lacks JSON.rawJSON. So `Digits` are printed as strings, after a mark that the rest of the text lacks. */
-function stringify(json: unknown, original: Json | undefined, replace: Replace): string {
+function stringify(json: unknown, original: Json | undefined, replace: Replace, onInvalidDate: () => Error): string {
   let hasDigits = false
   const print = (mark: string): string => {
     const originals = original === undefined ? undefined : new Map<unknown, Json | undefined>()
     return JSON.stringify(json, function (this: unknown, name: string, value: unknown) {
+      if (value === null && types.isDate((this as Record<string, unknown>)[name])) throw onInvalidDate()
       const before = !originals?.size ? original : (originals.get(this) as Record<string, Json> | undefined)?.[name]
       if (typeof value === 'object') originals?.set(value, before)
       const replaced = replace(name, value, before)

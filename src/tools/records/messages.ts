@@ -2,12 +2,12 @@
 import type { DecodedRecord } from '../../../protocol/records/record.ts'
 import { warnOnce } from '../../base/system/warn-once.ts'
 import type { RecordPart } from '../../registry/records/framing.ts'
-import { keepOrigin, originOf, printOf } from './copies.ts'
+import { printOf } from './converted-edit.ts'
+import { keepOrigin, originOf } from './copies.ts'
+import { exactText } from './exact-text.ts'
 import type { DecodedMessage, Message, StoredMessage } from './message-types.ts'
-import { dataOf, type ReadParts, roundedNumberOf } from './read-parts.ts'
+import { dataOf, type ReadParts } from './read-parts.ts'
 import { PARTS } from './stated-formats.ts'
-
-const textOf = (bytes: Buffer | null): string | null => bytes?.toString() ?? null
 
 /** The property `bytes` is not enumerable, so that tests can compare and print a whole message without its raw bytes. */
 const withBytes = <T extends object>(message: T, bytes: StoredMessage['bytes']) =>
@@ -20,9 +20,9 @@ export function messageOf(
   const message: Message = {
     offset,
     timestamp: new Date(timestamp),
-    key: textOf(key),
-    value: textOf(value),
-    headers: Object.fromEntries(headers.map((header) => [header.key, textOf(header.value)])),
+    key: exactText(key),
+    value: exactText(value),
+    headers: Object.fromEntries(headers.map((header) => [header.key, exactText(header.value)])),
     topic,
     partition: index,
   }
@@ -38,15 +38,7 @@ export const placeOf = ({ topic, partition, offset }: Pick<Message, 'topic' | 'p
 export function decodedMessage(message: StoredMessage, parts: ReadParts): DecodedMessage {
   for (const part of PARTS) {
     const read = parts[part]
-    if (read === undefined) continue
-    const rounded = roundedNumberOf(read)
-    const advice = `state its format for exact numbers: formats: { '${message.topic}': { value: 'json' } }`
-    if (rounded)
-      warnOnce(
-        `rounded ${message.topic}`,
-        `${placeOf(message, part)} has ${rounded}, which is read as ${Number(rounded)}; ${advice}`,
-      )
-    if (read.note) warnOnce(`${message.topic} ${read.note}`, `${placeOf(message, part)}: ${read.note}`)
+    if (read?.note) warnOnce(`${message.topic} ${read.note}`, `${placeOf(message, part)}: ${read.note}`)
   }
   originOf(message)!.parts = parts
   const [key, value] = PARTS.map((part) => (parts[part] ? dataOf(parts[part]) : message[part]))

@@ -13,7 +13,7 @@ import {
   objectOf,
 } from '../../base/json/value.ts'
 import { timeCount, timeText } from '../../registry/formats/avro/times.ts'
-import { shortened, shown } from '../../registry/formats/json.ts'
+import { bufferOf, shortened, shown } from '../../registry/formats/json.ts'
 import { MAX_DEPTH } from '../../registry/formats/limits.ts'
 import { ValueError } from '../../registry/formats/schema.ts'
 import { valueBudget } from '../../registry/formats/tasks.ts'
@@ -44,7 +44,7 @@ function asValueError<T>(convert: () => T): T {
 }
 
 export function decodeMsgpack(bytes: Buffer): Json {
-  checkLengths(bytes)
+  walkMsgpack(bytes)
   const mapKeyConverter = (key: unknown) => (typeof key === 'object' ? JSON.stringify(jsonOf(key)) : String(key))
   return asValueError(() => jsonOf(msgpack().decode(bytes, { useBigInt64: true, extensionCodec, mapKeyConverter })))
 }
@@ -87,10 +87,12 @@ function numberOf(json: JsonNumber): number | bigint {
   throw new ValueError(`the number ${shown(json)} would lose digits`)
 }
 
-function specialOf(json: JsonObject): unknown {
+/** Returns what an object stands for, unless it is a map. */
+export function specialOf(json: JsonObject): unknown {
   const form = Object.keys(json).sort().join()
   const bytes = fromBase64(json.$base64)
   if (form === '$base64') return bytes
+  if (form === 'data,type') return bufferOf(json)
   if (form === '$float' && /^(?:NaN|-?Infinity)$/.test(String(json.$float))) return Number(json.$float)
   if (form === '$base64,$ext' && bytes && (Number(json.$ext) << 24) >> 24 === json.$ext)
     return new (msgpack().ExtData)(json.$ext, bytes)
@@ -101,7 +103,7 @@ function specialOf(json: JsonObject): unknown {
   return new (msgpack().ExtData)(msgpack().EXT_TIMESTAMP, msgpack().encodeTimeSpecToTimestamp(time))
 }
 
-type Kind = 'bytes' | 'string' | 'array' | 'map'
+export type Kind = 'bytes' | 'string' | 'array' | 'map'
 
 const withLength = (kind: Kind, sizes: readonly number[], more = 0) =>
   sizes.map((lengthBytes) => ({ kind, lengthBytes, more }))
@@ -123,8 +125,10 @@ const HEADS = [
 /**
  * The library allocates an array as long as its head claims, at any depth, and accepts strings that are not UTF-8. So the
  * value is walked once before.
+ *
+ * @param onValue gets each value after its items, with their number: two for each entry of a map
  */
-function checkLengths(bytes: Buffer): void {
+export function walkMsgpack(bytes: Buffer, onValue?: (bytes: Buffer, kind: Kind, items: number) => void): void {
   const budget = valueBudget()
   let at = 0
   const skip = (length: number): number => {
@@ -141,11 +145,13 @@ function checkLengths(bytes: Buffer): void {
   const walk = (depth: number): void => {
     budget.spend()
     if (depth > MAX_DEPTH) throw new ValueError(`the value nests more than ${MAX_DEPTH} levels deep`)
-    const [kind, length] = headOf(bytes[skip(1)]!)
-    if (kind === 'array' || kind === 'map')
-      for (let left = length * (kind === 'map' ? 2 : 1); left > 0; left--) walk(depth + 1)
-    else if (kind === 'bytes') skip(length)
-    else if (!isUtf8(bytes.subarray(skip(length), at))) throw new ValueError('a string is not UTF-8')
+    const start = skip(1)
+    const [kind, length] = headOf(bytes[start]!)
+    const items = kind === 'map' ? 2 * length : kind === 'array' ? length : 0
+    for (let left = items; left > 0; left--) walk(depth + 1)
+    if (kind === 'bytes') skip(length)
+    if (kind === 'string' && !isUtf8(bytes.subarray(skip(length), at))) throw new ValueError('a string is not UTF-8')
+    onValue?.(bytes.subarray(start, at), kind, items)
   }
   walk(0)
   if (at < bytes.length) throw new ValueError(`${bytes.length - at} of its bytes follow the end of the value`)

@@ -1,6 +1,6 @@
 // A decoded key or value on its way to a test, and the data that each language makes of it.
 
-import { fitsDouble, forJavaScript } from '../../base/json/numbers.ts'
+import { forJavaScript } from '../../base/json/numbers.ts'
 import { parseExactJson } from '../../base/json/parse.ts'
 import { type Json, type JsonNumber, printJson, SpelledNumber, withNumbers } from '../../base/json/value.ts'
 import { MAX_JSON_DEPTH } from './record-json.ts'
@@ -42,20 +42,8 @@ export function withLargeDoubles(json: Json): Json {
 /** Returns the data for a test in Node. */
 export function dataOf(part: ReadPart): unknown {
   if (part.by === 'bytes') return Buffer.from(JSON.parse(part.json), 'base64')
-  const exact = part.by !== 'guess' && LONG_NUMBER.test(part.json) ? exactJsonOf(part) : undefined
+  const exact = LONG_NUMBER.test(part.json) ? exactJsonOf(part) : undefined
   return exact === undefined ? JSON.parse(part.json) : withNumbers(exact, forJavaScript)
-}
-
-/** Returns the first number that `dataOf` rounds. */
-export function roundedNumberOf(part: ReadPart): string | undefined {
-  if (part.by !== 'guess' || !LONG_NUMBER.test(part.json)) return undefined
-  let rounded: string | undefined
-  withNumbers(exactJsonOf(part) ?? null, (number) => {
-    // A whole number is lost for comparisons even if a double happens to hold it.
-    if (typeof number === 'bigint' || !fitsDouble(number)) rounded ??= String(number)
-    return number
-  })
-  return rounded
 }
 
 /**

@@ -76,6 +76,8 @@ export interface Given extends Encoding {
   /** Whether the subject `TOPIC-key` or `TOPIC-value` applies if the topic has no format. */
   readonly isTyped?: boolean | undefined
   readonly original?: Original | undefined
+  /** The strings in the JSON that are the Base64 of bytes, as Java and Go print those. */
+  readonly base64s?: ReadonlySet<unknown> | undefined
 }
 
 export const AS_TEXT: Given = { form: 'text' }
@@ -130,7 +132,7 @@ const RECORD_FIELDS = [
   ...['Encoding', 'Subject', 'Version', 'Message', 'Format'].flatMap((name) => [`key${name}`, `value${name}`]),
 ]
 /** The packages for tests send these, and no message proposes them. */
-const PACKAGE_FIELDS = ['typed', 'partitioner', 'keyOriginal', 'valueOriginal']
+const PACKAGE_FIELDS = ['typed', 'partitioner', 'keyOriginal', 'valueOriginal', 'keyBase64s', 'valueBase64s']
 const HEADER_FIELDS = ['key', 'value', 'valueEncoding']
 const MAX_INT32 = 2 ** 31 - 1
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?:Z|([+-]\d\d):?(\d\d))$/
@@ -192,10 +194,17 @@ function partOf(json: Fields, part: RecordPart, warn?: Warn): { bytes: Buffer | 
   if (mark === 'json' && typeof data !== 'string')
     throw new RecordJsonError(`"${part}" must be a string with JSON, as "${part}Encoding" says`)
   const { bytes, form } = textAndForm(mark === 'json' ? new JsonText(data as string) : data, part, isTyped, warn)
-  if (encoding || original || isTyped) return { bytes, given: { form, ...encoding, isTyped, original } }
+  const base64s = base64sOf(json, part)
+  if (encoding || original || isTyped || base64s)
+    return { bytes, given: { form, ...encoding, isTyped, original, ...(base64s && { base64s }) } }
   // An export has the stored bytes, which are text if they happen to be UTF-8.
   if (form === 'text') return { bytes, given: json.offset === undefined ? AS_TEXT : undefined }
   return { bytes, given: { form } }
+}
+
+function base64sOf(json: Fields, part: RecordPart): ReadonlySet<unknown> | undefined {
+  const listed = part === 'key' ? json.keyBase64s : json.valueBase64s
+  return Array.isArray(listed) && listed.length > 0 ? new Set(listed) : undefined
 }
 
 /** A string that is no finished JSON stays text as a key, and is quoted as a value. */
@@ -301,7 +310,8 @@ export function fromBase64(json: unknown): Buffer | undefined {
 
 function unicode(text: string, field: string): string {
   if (text.isWellFormed()) return text
-  throw new RecordJsonError(`"${field}" has half of a surrogate pair, which UTF-8 cannot hold`)
+  const hint = /[\udc80-\udcff]/u.test(text) ? '; if it is binary data that was read as text, give its bytes' : ''
+  throw new RecordJsonError(`"${field}" has half of a surrogate pair, which UTF-8 cannot hold${hint}`)
 }
 
 function headersOf(json: unknown, warn?: Warn): RecordHeader[] {

@@ -65,7 +65,7 @@ t.test(
   async (t) => {
     const script = inGrandchild(`${SEND}; ${IGNORE_SIGTERM}`)
     const { code, stdout, stderr } = await run([...CHAOS, '--for', '1s', ...node(script)])
-    t.equal(code, 0)
+    t.equal(code, 3, 'its one record has met no failure, so the run has proved nothing')
     t.match(stdout, /The command was still running 10 s after SIGTERM, and was killed/)
     t.equal(await allEnded(stderr), 1)
   },
@@ -78,7 +78,7 @@ t.test('odradek chaos lets a supervisor stop its worker', { skip: withoutSignals
     process.once('SIGTERM', () => worker.send('stop', () => {}))
     worker.on('exit', (code, signal) => console.log('worker ended', code, signal))`
   const env = { KAFKA_COMPRESSION_TYPE: 'none' }
-  const { code, stderr } = await run([...CHAOS, '--for', '1s', ...node(script)], { env })
+  const { code, stderr } = await run([...CHAOS, '--no-strict', '--for', '1s', ...node(script)], { env })
   t.equal(code, 0)
   t.match(stderr, /passes over KAFKA_COMPRESSION_TYPE.*worker ended 0 null/s)
 })
@@ -101,7 +101,7 @@ t.test(
   async (t) => {
     const reportsOf = async (exitCode: number) => {
       const script = `${SEND}; sent.then(() => process.exit(${exitCode}))`
-      const { code, stdout } = await run([...CHAOS, '--seeds', '2', '--json', ...node(script)])
+      const { code, stdout } = await run([...CHAOS, '--no-strict', '--seeds', '2', '--json', ...node(script)])
       const reports = stdout
         .trim()
         .split('\n')

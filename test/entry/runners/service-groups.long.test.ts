@@ -71,7 +71,11 @@ for (const [options, warnings] of [
   t.test(
     `a busy group that no service lists gets ${warnings ?? 'no'} warning with ${JSON.stringify(options)}`,
     async (t) => {
-      const { run, stderr } = await openFixture(t, { services: { shop: billingAs(options) }, waitTimeoutMs })
+      const { run, stderr } = await openFixture(t, {
+        services: { shop: billingAs(options) },
+        strict: false,
+        waitTimeoutMs,
+      })
       for (const order of ['tea', 'milk'])
         await run((broker) => broker.waitForGroup('billing').then(() => broker.produce('orders', [order])))
       t.equal(stderr().match(/belongs to service shop, give that groups: \['billing'\]/g)?.length, warnings)

@@ -4,8 +4,8 @@ import { type RunningCluster, startCluster } from '../../../src/index.ts'
 import { clientOf, QUICK, valuesOf } from '../../tools/controls/setup.ts'
 import { type Body, billingWith, openFixture, PATIENT } from './setup.ts'
 
-/** The fixture then waits for its least time. */
-const SOON = { waitTimeoutMs: 1 }
+/** The fixture then waits for its least time, and only warns. */
+const SOON = { waitTimeoutMs: 1, strict: false }
 
 const getsInvoice: Body = async (broker) => {
   await broker.produce('orders', ['paid'])
@@ -58,12 +58,16 @@ t.test('a service that stays one offset behind is awaited only twice', async (t)
 
 t.test('a seed is not awaited, outlasts a plain test that only reads, and is removed with one warning', async (t) => {
   const topics = { orders: { seed: ['tea'] }, invoices: 1 }
-  const { run, stderr } = await openFixture(t, { topics, services: { billing: billingWith().billing } })
+  const { run, stderr } = await openFixture(t, {
+    topics,
+    between: 'clear',
+    services: { billing: billingWith().billing },
+  })
   const counts: number[] = []
   for (const isPlain of [true, false, false, false])
     await run(async (broker) => counts.push((await broker.messages('orders')).length), { isPlain })
   t.same(counts, [1, 1, 0, 0])
-  t.match(stderr(), /^.*removed the seed of orders.*between: 'reset'.*\n$/)
+  t.match(stderr(), /^.*removed the seed of orders: without the option between.*\n$/)
 })
 
 t.test('start() replaces a service after a crash that the test expects', async (t) => {

@@ -223,10 +223,11 @@ t.test('a string with half of a surrogate pair is refused', async (t) => {
   t.throws(() => avro({ type: 'map', values: 'int' }).encode({ '\ud800': 1 }), /surrogate/)
 })
 
-t.test('a union takes an object for a printed Uint8Array only if no branch fits otherwise', async (t) => {
+t.test('a union takes an object for bytes only if it is a printed Buffer', async (t) => {
   const schema = avro(
     JSON.stringify([record('Raw', { data: 'bytes' }), record('Named', { data: { type: 'map', values: 'string' } })]),
   )
   t.same(schema.encode({ data: {} }), hex('02 00'))
-  t.same(schema.encode({ data: { 0: 5 } }), hex('00 02 05'))
+  t.same(schema.encode({ data: { type: 'Buffer', data: [5] } }), hex('00 02 05'))
+  t.throws(() => schema.encode({ data: { 0: 5 } }), { name: 'ValueError' })
 })

@@ -18,7 +18,11 @@ t.test('the methods that control a chaos run refuse invalid calls', async (t) =>
 
   const post = (path: string, body: object) =>
     fetch(cluster.controlsUrl + path, { method: 'POST', body: JSON.stringify(body) })
-  t.same(await (await post('/chaos', { seed: 8, patience: '1ms' })).json(), { seed: 8 }, 'a reset has ended the run')
+  t.same(
+    await (await post('/chaos', { seed: 8, patience: '1ms', strict: false })).json(),
+    { seed: 8 },
+    'a reset has ended the run',
+  )
   t.equal((await post('/processed', { records: [{ topic: 'orders' }] })).status, 400)
   const report = await (await fetch(`${cluster.controlsUrl}/verdict`)).json()
   t.has(report, { seed: 8, verdicts: [], failures: [], provedNothing: true })

@@ -1,7 +1,15 @@
 // Topics of defineTopic, in the process of the broker and through connect().
+import assert from 'node:assert'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { type BrokerOptions, connect, defineTopic, type StandardSchema, startBroker } from '../../../src/index.ts'
+import {
+  type BrokerOptions,
+  connect,
+  defineTopic,
+  type StandardSchema,
+  startBroker,
+  type TopicOf,
+} from '../../../src/index.ts'
 import { scriptsLoadedByBroker } from '../../loaded-scripts.ts'
 import { start } from './setup.ts'
 
@@ -107,7 +115,61 @@ for (const where of ['in this process', 'through connect']) {
     )
     await t.rejects(controls.topic(logins).produce([{ key: {} as never, value: '2026' }]), /the key does not fit/)
     await broker.produce('logins', ['null'])
-    await t.rejects(controls.topic(logins).messages(), /the value at offset 3 of logins-0 does not fit the schema/)
+    await t.rejects(
+      controls.topic(logins).messages(),
+      /the value at offset 3 of logins-0 has bytes that stand for null/,
+    )
+  })
+
+  t.test(`a write creates the topic of a definition that is not listed, ${where}`, async (t) => {
+    const stock = defineTopic('stock', { partitions: 3, config: { 'cleanup.policy': 'compact' } })
+    const { controls } = await open(t, { config: { 'auto.create.topics.enable': false } })
+    const writes = [1, 2].map((value) => controls.topic(stock).produce([{ key: 'a', value, partition: 2 }]))
+    t.match(await Promise.all(writes), [[{ offset: 0 }], [{ offset: 1 }]])
+    await t.rejects(controls.topic(stock).produce([{ value: 1 }]), /compacted topic needs a key/)
+    await t.rejects(
+      controls.topic({ ...stock, name: 'b', config: { a: 1 } }).produce([{ value: 1 }]),
+      /could not be created/,
+    )
+  })
+
+  t.test(`an encode that never ends holds up no other broker, and ends with the test, ${where}`, async (t) => {
+    const encode = (order: { cents: number }) =>
+      order.cents === 0 ? new Promise<never>(() => {}) : cents.encode(order)
+    const stuck = defineTopic('stuck', { value: { ...cents, encode } })
+    const [{ controls }, other] = [await open(t, { topics: [stuck] }), await open(t, {})]
+    for (const control of ['clear', 'reset'] as const) {
+      const writes = [0, 1].map((cents) =>
+        controls
+          .topic(stuck)
+          .produce([{ value: { cents } }])
+          .catch(String),
+      )
+      await other.controls.topic(stuck).produce([{ value: { cents: 1 } }])
+      await controls[control]()
+      for (const write of writes) t.match(await write, `had not ended at ${control}()`)
+      await controls.topic(stuck).produce([{ value: { cents: 2 } }])
+      t.match(await controls.topic(stuck).messages(), [{ value: { cents: 2 } }])
+    }
+  })
+
+  t.test(`each method that takes a topic takes a definition, ${where}`, async (t) => {
+    const { controls } = await open(t, { topics: [orders, 'other'] })
+    const typed: TopicOf<typeof orders> = controls.topic(orders)
+    await controls.produce(orders, [{ key: 3, value: { cents: 5 } }])
+    await controls.produce('other', ['a'])
+    t.strictSame(await controls.messages(orders, { latest: true }), await typed.messages())
+    t.match(await controls.waitForMessages(orders, ({ value }) => value.cents === 5), [{ key: 3 }])
+    t.match(await controls.activity.events({ topic: orders, kind: 'wrote' }), [{ topic: 'orders' }])
+    t.match(await controls.waitForPartition(orders, 5), { topic: 'orders', leader: 1 })
+    await controls.moveLeader(orders, 0, 1)
+    await controls.waitForIdle({ ignoreTopics: [orders, 'other'], quietMs: 0 })
+    await t.rejects(controls.waitForNoLag('billing', { topics: [orders], timeoutMs: 0 }), /no offset in orders-3/)
+    const fault = await controls.faults.error('Produce', 'NOT_ENOUGH_REPLICAS', { topic: orders })
+    t.match(fault.description, /for topic orders$/)
+    await fault.remove()
+    await controls.clear({ topics: [orders] })
+    t.same([(await typed.messages()).length, (await controls.messages('other')).length], [0, 1])
   })
 
   t.test(`a file and a subject of a definition need no formats in the broker, ${where}`, async (t) => {
@@ -146,6 +208,35 @@ t.test('a listed definition creates and seeds its topic, and adds to the formats
   await broker.reset()
   t.match(await broker.topic(seeded).messages(), [{ key: 17, value: { cents: 5 }, partition: 2 }])
   t.match(await broker.messages('orders', { decode: true }), [{ key: 17, value: Buffer.from('000000000905', 'hex') }])
+})
+
+t.test('a name beside its definition in the list adds to it, and may not contradict it', async (t) => {
+  const stock = defineTopic('stock', { config: { 'cleanup.policy': 'compact' } })
+  for (const topics of [
+    ['stock:3', stock],
+    [stock, 'stock:3'],
+  ]) {
+    const { broker } = await start(t, topics)
+    await t.rejects(broker.produce('stock', [{ value: 'a', partition: 2 }]), /compacted topic needs a key/)
+  }
+  await t.rejects(
+    startBroker({ topics: ['orders:3', orders] }),
+    /its definition and its name in topics differ in partitions/,
+  )
+})
+
+t.test('the other properties of a Standard Schema are not read, since those of ArkType may throw', async (t) => {
+  const value = Object.defineProperty(
+    Object.assign(
+      () => {},
+      schemaOf((one: number) => one),
+    ),
+    'encode',
+    { get: () => assert.fail() },
+  )
+  const numbers = (await start(t)).broker.topic(defineTopic('numbers', { value }))
+  await numbers.produce([{ value: 1 }])
+  t.match(await numbers.messages(), [{ value: 1 }])
 })
 
 t.test('writes keep their order, and their bytes, with a slow codec that uses one buffer', async (t) => {

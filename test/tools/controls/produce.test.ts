@@ -87,7 +87,7 @@ t.test(
 )
 
 t.test(
-  "the broker warns at startup if one of a topic's initial records (the seed option) is older than retention.ms",
+  'an old seed outlasts the default retention, and causes a warning with a retention that the user has set',
   async (t) => {
     const written = t.capture(process.stderr, 'write', () => true)
     const seed = [
@@ -95,7 +95,8 @@ t.test(
       { key: 'k', value: 'old', timestamp: 1000 },
     ]
     const topics = {
-      expiring: { seed },
+      lifted: { seed: seed.slice(1) },
+      expiring: { seed, config: { 'retention.ms': 604_800_000 } },
       kept: { seed, config: { 'retention.ms': -1 } },
       compacted: { seed, config: { 'cleanup.policy': 'compact' } },
       recent: { seed: ['new', { value: 'without a time', timestamp: -1 }] },
@@ -105,6 +106,8 @@ t.test(
     const lines = written().map(({ args }) => String(args[0]))
     t.equal(lines.length, 1)
     t.match(lines[0], /seed of topic expiring, record 2 is older than retention\.ms/)
+    await broker.clock.advance('10m')
+    t.same(valuesOf(await broker.messages('lifted')), ['old'])
   },
 )
 

@@ -17,9 +17,9 @@ t.test('the report of a healthy test names no cause, and has only what happened 
     'What the broker saw since the last clear()',
     'Topics:',
     '  orders: 1 record, by the test',
-    '    orders-0 offset 1  key null  value paid',
+    '    orders-0 offset 1  key (none)  value paid',
     '  invoices: 1 record, by client kafkajs',
-    '    invoices-0 offset 1  key null  value paid',
+    '    invoices-0 offset 1  key (none)  value paid',
     '  empty: refunds',
     'Clients:',
     '  the test wrote 1 record to orders-0, offset 1',
@@ -59,8 +59,8 @@ t.test('the report has the warnings of its test, and decodes records', async (t)
   const { broker } = await start(t, ['orders'], {
     schemaRegistry: { schemas: { 'orders-value': { schema: '"string"' } } },
   })
-  await broker.topic('orders').produce([{ value: 'two books' }])
   await broker.waitForIdle()
+  await broker.topic('orders').produce([{ value: 'two books' }])
   t.match(await broker.report(), /value "two books"\n[\s\S]*Warnings:\n {2}waitForIdle has checked no group/)
   await broker.clear()
   t.notMatch(await broker.report(), /Warnings|_schemas/)

@@ -59,20 +59,20 @@ for (const where of ['in this process', 'through connect']) {
     await t.rejects(controls.produce('orders', [{ value: { id: Number(ID) } }]), /would lose digits/)
   })
 
-  t.test(`plain JSON gives numbers and one warning, and the format json every digit, ${where}`, async (t) => {
+  t.test(`plain JSON and the format json give every digit, ${where}`, async (t) => {
     const warnings = warningsOf(t)
     const [plain, small] = [`plain-${suffix}`, `small-${suffix}`]
     const { broker, controls } = await open(t, { formats: { exact: { value: 'json' } } })
     const text = `{"id":${ID},"n":10.0,"rate":0.12345678901234567890123,"$bigint":"5"}`
     for (const topic of [plain, 'exact']) await broker.produce(topic, [text, text])
     await broker.produce(small, ['{"card":"4111111111111111","rate":0.10000000000000001}'])
-    const [rounded] = await controls.topic<{ n: number }>(plain).messages()
+    const [guessed] = await controls.topic<{ n: number }>(plain).messages()
     const [exact] = await controls.topic<{ n: number }>('exact').messages()
-    await controls.topic(small).messages()
-    t.strictSame(rounded!.value, JSON.parse(text))
+    t.match(await controls.topic(small).messages(), [{ value: { card: '4111111111111111', rate: 0.1 } }])
+    t.strictSame(guessed!.value, exact!.value)
     t.strictSame(exact!.value, { id: ID, n: 10, rate: '0.12345678901234567890123', $bigint: '5' })
-    t.match(warnings, [new RegExp(`offset 0 of ${plain}-0 has ${ID}, which is read as 1234567890123456800.*'json'`)])
-    for (const message of [rounded!, exact!]) {
+    t.same(warnings, [])
+    for (const message of [guessed!, exact!]) {
       await controls.topic(message.topic).produce([{ ...message, value: { ...message.value, more: 1 } }])
       t.equal((await broker.messages(message.topic))[2]!.value, text.replace('}', ',"more":1}'))
     }
@@ -140,9 +140,6 @@ for (const where of ['in this process', 'through connect']) {
       { ...original, value: Buffer.from('{"cents":5}') },
     ])
     t.same(warnings, [])
-    if (where === 'through connect') return
-    await controls.produce('edited', [{ key: text!.key, value: '' }])
-    t.match(warnings, [/"key" has U\+FFFD/])
   })
 
   t.test(
@@ -203,8 +200,9 @@ for (const where of ['in this process', 'through connect']) {
     await controls.produce('ids', [
       { value: `[${ID},${ID + 1n}]`, headers: { __value_schema_id: Buffer.of(0, 0, 0, 0, 2) } },
     ])
-    const [ids] = await controls.topic<number[]>('ids').messages()
-    await t.rejects(controls.topic('ids').produce([{ ...ids!, value: ids!.value!.slice(1) }]), /would lose digits/)
+    const [ids] = await controls.topic<bigint[]>('ids').messages()
+    await controls.topic('ids').produce([{ ...ids!, value: ids!.value!.slice(1) }])
+    t.equal((await last('ids')).value, `[${ID + 1n}]`)
     await controls.produce('ids', [{ ...ids, bytes: { ...ids!.bytes, value: Buffer.from('B') } } as never])
     const mutated = await last('ids')
     t.equal(mutated.value, 'B')

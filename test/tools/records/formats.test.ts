@@ -118,10 +118,16 @@ t.test('a plain format refuses what it would change', async (t) => {
 })
 
 t.test('each partitioner has the hash of its client', async (t) => {
-  const of = (partitioner: 'crc32' | 'fnv1a', key: string) => partitionOf({ partitioner }, Buffer.from(key), 1000)
+  const of = (partitioner: 'crc32' | 'fnv1a' | 'murmur2' | 'platformatic', key: string) =>
+    partitionOf({ partitioner }, Buffer.from(key), 1000)
   t.equal(of('crc32', '123456789'), 0xcbf43926 % 1000)
   t.equal(of('fnv1a', 'foobar'), (2 ** 32 - 0xbf9cf968) % 1000)
   t.equal(of('fnv1a', 'ab'), 0x4d2505ca % 1000)
+  // The murmur2 of foobar is -790332482.
+  t.same(
+    [of('murmur2', 'foobar'), of('platformatic', 'foobar')],
+    [(2 ** 31 - 790332482) % 1000, (2 ** 32 - 790332482) % 1000],
+  )
 })
 
 t.test("kafkajs-legacy places each key as kafkajs's LegacyPartitioner does", async (t) => {

@@ -100,6 +100,32 @@ t.test('a .proto file loads without the imports that only its options and servic
   )
 })
 
+t.test('the type of an Any is looked up in the whole descriptor set', async (t) => {
+  const { folder, open } = project(t, {})
+  const proto = (name: string, text: string) => ({ name, text: `syntax = "proto3"; package shop; ${text}` })
+  const { registry } = loadFile('syntax = "proto3"; import "paid.proto"; import "odd.proto";', [
+    proto(
+      'envelope.proto',
+      'import "google/protobuf/any.proto"; message Envelope { google.protobuf.Any event = 1; } enum Kind { A = 0; }',
+    ),
+    proto('paid.proto', 'import "envelope.proto"; message Paid { int32 cents = 1; Kind kind = 2; }'),
+    proto('lost.proto', 'message Lost {}'),
+    proto('odd.proto', 'import "lost.proto"; message Odd { Lost lost = 1; }'),
+  ])
+  // A file that lacks an import does not keep the others from loading.
+  const file = [...registry.files]
+    .map(({ proto }) => proto)
+    .filter(({ name }) => !['default', 'lost.proto'].includes(name))
+  writeFileSync(
+    join(folder, 'set'),
+    pb().toBinary(pb().FileDescriptorSetSchema, pb().create(pb().FileDescriptorSetSchema, { file })),
+  )
+  const { hexOf, read } = open({ file: 'set', message: 'Envelope' })
+  const value = { event: { '@type': 'a/shop.Paid', cents: 5, kind: 'A' } }
+  const hex = `0a110a0b${Buffer.from('a/shop.Paid').toString('hex')}12020805`
+  t.same([await hexOf(value), await read(hex)], [hex, value])
+})
+
 t.test('a descriptor set is a file, whatever its name', async (t) => {
   const { folder, open } = project(t, { 'text.schema': '\n\nsyntax = "proto3"; import "a.proto"; message T {}' })
   const money = { name: 'money.proto', text: 'syntax = "proto3"; package common; message Money { int32 units = 1; }' }

@@ -109,6 +109,7 @@ export const EXAMPLES: readonly string[] = [
   'control stop-node 2',
   'control time',
   'control begin-test --services billing',
+  'control claim-data',
   'control end-test',
   'control test-summary --failed',
   'control transactions',

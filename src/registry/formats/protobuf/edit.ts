@@ -70,6 +70,15 @@ function keyOf(scalar: string, entry: Occurrence): string {
   return String(new (pb().BinaryReader)(body ?? Buffer.alloc(8))[scalar as 'int32']())
 }
 
+/** Whether the JSON of a message shows a default of proto2 that its bytes lack. */
+const hasUnsetDefault = (type: DescMessage, fields: readonly Occurrence[]): boolean =>
+  type.fields.some((field) => {
+    const own = fields.filter(({ number }) => number === field.number)
+    if (own.length === 0) return hasDefault(field)
+    const inner = field.fieldKind === 'map' ? undefined : field.message
+    return inner !== undefined && own.some(({ body }) => hasUnsetDefault(inner, occurrencesIn(body)))
+  })
+
 class Join {
   dropped: string | undefined
   readonly #registry: Registry
@@ -117,14 +126,20 @@ class Join {
     drop(before.fields.slice(0, start))
     const old = { fields: before.fields.slice(start), json: shownOf(before, field) }
     const now = { fields: after.fields, json: shownOf(after, field) }
-    if (field.fieldKind === 'list') return this.#list(field.message!, old, now, drop)
     const within = `${path}.${field.name}`
+    if (field.fieldKind === 'list') return this.#list(field.message!, old, now, within, drop)
     if (field.fieldKind === 'map') return this.#map(field, old, now, within, drop)
     return [wrapped(first!, this.message(field.message!, inside(old), inside(now), within))]
   }
 
   /** Items have no identity. An item keeps its bytes if the original has one that looks the same. */
-  #list(type: DescMessage, before: Side, after: Side, drop: (fields: readonly Occurrence[]) => void): Buffer[] {
+  #list(
+    type: DescMessage,
+    before: Side,
+    after: Side,
+    path: string,
+    drop: (fields: readonly Occurrence[]) => void,
+  ): Buffer[] {
     // Unlike JSON.stringify alone, this tells -0 from 0.
     const lookOf = ({ json }: Side, at: number) =>
       JSON.stringify(isList(json) ? json[at] : null, (_, one) => (Object.is(one, -0) ? '-0' : one))
@@ -141,7 +156,11 @@ class Join {
     // follow such a guess.
     const gone = [...unused.values()].flat().sort((one, other) => other - one)
     // If items were also deleted, nothing tells which of the old ones an edited item was.
-    if (gone.length > kept.filter((item) => item === undefined).length) gone.length = 0
+    const changed = kept.filter((item) => item === undefined).length
+    const isUnsure = changed > 0 && gone.length !== changed
+    if (isUnsure && gone.some((at) => hasUnsetDefault(type, itemOf(before, at).fields)))
+      this.dropped ??= `which fields are unset in an edited item of ${path}, whose length changes too`
+    if (gone.length > changed) gone.length = 0
     return after.fields.map((item, at) => {
       const from = kept[at] ? undefined : gone.pop()
       if (from === undefined) return (kept[at] ?? item).whole

@@ -15,7 +15,7 @@ import type { LinkedFile } from './printer.ts'
 import { checkWire } from './wire.ts'
 
 /** A registered schema has no file name, so its descriptor gets this name, as in Confluent's clients. */
-const FILE_NAME = 'default'
+export const FILE_NAME = 'default'
 /**
  * A rough estimate of how many steps it takes to validate one declaration, such as a field. The work budget for
  * validating a binary Protobuf descriptor is this number times MAX_DECLARATIONS.
@@ -42,6 +42,7 @@ export function loadFile(text: string, dependencies: readonly Dependency[], isOn
   const parsed = files.parse(text)
   const visible = files.add(FILE_NAME, parsed, [])
   const names = files.names(usesMetaOptions(text, parsed) ? [...visible, files.metaFile()] : visible)
+  if (isOnlyForData) files.addUnimported()
   const registry = files.registry()
   const { file, options } = parsed
   for (const option of options.filter(isCustom)) applyOption(option, { registry, names, package: file.package })
@@ -138,6 +139,16 @@ class Files {
         : { file: pb().clone(pb().FileDescriptorProtoSchema, source.proto), options: [] }
     inReference({ name: path }, () => this.add(path, parse(), chain))
     return this.#exported.get(path)!
+  }
+
+  /** Adds the other files of a descriptor set, whose types an `Any` may hold. One that is invalid is left out. */
+  addUnimported(): void {
+    for (const path of this.#references.keys())
+      try {
+        this.#import(path, [])
+      } catch (error) {
+        if (!(error instanceof SchemaError || error instanceof DeclarationError)) throw error
+      }
   }
 
   registry(): FileRegistry {

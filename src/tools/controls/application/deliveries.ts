@@ -59,3 +59,9 @@ export function wasExpelled(journals: Journals, groupId: string): boolean {
   )
   return last?.kind === 'departed' && last.how === 'expelled'
 }
+
+/** Whether any client has begun to read a topic, with or without a group. */
+export const wasFetched = (journals: Journals, topic: string): boolean =>
+  accountOf(journals.read()).some(
+    (event) => (event.kind === 'began' || event.kind === 'received') && event.topic === topic,
+  )

@@ -48,6 +48,11 @@ export class IdleWarnings implements Facts {
     this.#logger = logger
   }
 
+  /** The topics that `produce` has written since the last wait. */
+  get writtenByTest(): string[] {
+    return [...this.#written].flatMap(([topic, isOfTest]) => (isOfTest ? topic : []))
+  }
+
   testWrote(topic: string): void {
     this.#written.set(topic, true)
     this.expectWrites()

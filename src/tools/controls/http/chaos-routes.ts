@@ -34,7 +34,7 @@ const CHAOS_FIELDS = {
   },
   feedRate: optional('integer', 'The records per second of each feed; default 20.'),
   allow: { ...optional('array', 'The kinds of verdict to accept, such as doubled.'), items: text },
-  strict: optional('boolean', 'GET /verdict fails if the run proved nothing; default: true with a feed.'),
+  strict: optional('boolean', 'GET /verdict fails if the run proved nothing; default true.'),
   exactlyOnce: optional('boolean', 'A key that reaches the output twice is a verdict.'),
   patience: optional('string', 'How long the application may make no progress before it is stalled; default 60s.'),
 }

@@ -12,9 +12,17 @@ import type { ReadParts } from '../../records/read-parts.ts'
 import { parseWithRecords } from '../../records/record-file.ts'
 import { NO_FORMATS, PARTS, type StatedFormats, type StatedTopic, statedOf } from '../../records/stated-formats.ts'
 import type { ChaosTimeline } from '../chaos-timeline.ts'
-import type { EventSelection, RecordToProduce, RunningNode, StoredMessage, TestControls } from '../controls.ts'
+import type { EventSelection, ProducedRecord, RunningNode, StoredMessage, TestControls } from '../controls.ts'
 import { memberOf } from '../members.ts'
-import { bigintJsonOf, decodedJsonOf, httpPartsJsonOf, partsJsonOf, recordJsonOf } from '../remote/message-json.ts'
+import {
+  bigintJsonOf,
+  decodedJsonOf,
+  httpPartsJsonOf,
+  partsJsonOf,
+  recordJsonOf,
+  textJsonOf,
+} from '../remote/message-json.ts'
+import type { TopicSettings } from '../typed-topic.ts'
 import type { MessagePages, PagedReads, PageOptions } from '../waits/message-waits.ts'
 import { CHAOS_ROUTES, type HttpChaos } from './chaos-routes.ts'
 import { ref } from './http-schemas.ts'
@@ -25,6 +33,8 @@ export interface Controlled extends WithTests {
   readonly controls: TestControls
   readonly waitTimeoutMs?: number | undefined
   readonly formats?: StatedFormats
+  /** The console lacks this function, and does not serve the route that needs it. */
+  readonly produce?: (topic: string, records: unknown, create?: TopicSettings) => Promise<ProducedRecord[]>
   /** Reads a topic in pages. The console lacks this, and does not serve the routes that need it. */
   readonly reads?: Pick<PagedReads, 'messages' | 'changes'>
   /**
@@ -100,7 +110,7 @@ const MESSAGE_LIST = list({ anyOf: [ref('Message'), ref('Record'), ref('DecodedM
 type MessageFormat = readonly [Decoding | undefined, (message: StoredMessage, parts: ReadParts) => unknown]
 
 const MESSAGE_FORMATS: Readonly<Record<string, MessageFormat>> = {
-  text: [undefined, (message) => message],
+  text: [undefined, textJsonOf],
   records: [undefined, recordJsonOf],
   decoded: ['schemas-or-json', decodedJsonOf],
   parts: ['schemas-or-json', httpPartsJsonOf],
@@ -523,13 +533,16 @@ export const ALL_ROUTES: readonly ControlEndpoint[] = [
     method: 'POST',
     path: '/topics/{topic}/messages',
     doc: 'Writes records, and returns their partitions and offsets.',
-    fields: { records: { ...required('array', 'Such as [{"key":"a","value":"b"}].'), items: ref('NewRecord') } },
+    fields: {
+      records: { ...required('array', 'Such as [{"key":"a","value":"b"}].'), items: ref('NewRecord') },
+      create: optional('object', 'The partitions, replicationFactor and config with which a missing topic is created.'),
+    },
     maxBodyBytes: MAX_RECORDS_BYTES,
     parse: parseWithRecords,
     returns: list(ref('ProducedRecord')),
-    run: async ({ controls, formats = NO_FORMATS }, { records }, { topic }) => {
+    run: async ({ produce, formats = NO_FORMATS }, { records, create }, { topic }) => {
       await checkTextsToEncode(records, statedOf(formats, topic))
-      return controls.produce(topic, records as RecordToProduce[])
+      return produce!(topic, records, create)
     },
   }),
 ]

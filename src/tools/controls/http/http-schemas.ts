@@ -28,6 +28,7 @@ const FORMAT = doc(
   oneOf(...PLAIN_FORMATS, 'file'),
   'Encodes JSON in this format; file stands for the file of the topic.',
 )
+const BASE64S = doc(list(text), 'The strings in the JSON that are Base64, which Avro and MessagePack write as bytes.')
 const ORIGINAL = doc(
   object({ topic: text, base64: text, isChanged: boolean }),
   'For a copy of a record: what was stored, so that the copy keeps its bytes or its schema.',
@@ -110,6 +111,8 @@ export const SCHEMAS = {
       valueFormat: FORMAT,
       keyOriginal: ORIGINAL,
       valueOriginal: ORIGINAL,
+      keyBase64s: BASE64S,
+      valueBase64s: BASE64S,
       keyMessage: MESSAGE,
       valueMessage: MESSAGE,
       typed: doc(

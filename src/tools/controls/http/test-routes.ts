@@ -15,6 +15,17 @@ const FAILED = optional('boolean', 'The test has failed.')
 
 export const TEST_ROUTES = [
   command({
+    command: 'claim-data',
+    method: 'POST',
+    path: '/test/claim',
+    doc: 'Says that a fixture will remove data. It is refused if the data directory had records, and no fixture has created it.',
+    returns: ref('Nothing'),
+    run: async ({ tests }) => {
+      ;(await tests!()).claimData()
+      return {}
+    },
+  }),
+  command({
     command: 'begin-test',
     method: 'POST',
     path: '/test/begin',
@@ -26,8 +37,14 @@ export const TEST_ROUTES = [
         'integer',
         'Milliseconds to wait for a service; default 10,000, and 60,000 for its first join.',
       ),
-      between: optional('string', 'clear or reset; default clear if there are services, and otherwise reset.'),
-      strict: optional('boolean', 'A warning that tests may affect each other fails this test.'),
+      between: optional(
+        'string',
+        'clear or reset; default clear if there are services, and otherwise reset. By default each test gets the seeds.',
+      ),
+      strict: optional(
+        'boolean',
+        'A warning that tests may affect each other fails this test; default true if there are services.',
+      ),
     },
     returns: ref('Nothing'),
     run: async ({ tests }, { services, between, ...options }) => {

@@ -7,9 +7,9 @@ export interface BeginTestOptions {
   readonly services?: readonly string[] | undefined
   /** How long a service may take to get its partitions. */
   readonly timeoutMs?: number | undefined
-  /** What the test begins with: by default a clear if there are services, and otherwise a reset. */
+  /** What the test begins with: by default a clear if there are services, and otherwise a reset. It then has the seeds. */
   readonly between?: 'clear' | 'reset' | undefined
-  /** Whether a warning that tests may affect each other fails this test. */
+  /** Whether a warning that tests may affect each other fails this test. Default: true if there are services. */
   readonly strict?: boolean | undefined
 }
 

@@ -13,6 +13,7 @@ import {
   type EndedTest,
   type Outcome,
   Settler,
+  type Step,
   strictText,
   type Trouble,
   testName,
@@ -27,17 +28,17 @@ const CLOSED_WITHIN_MS = 1000
 const WORDING = {
   consequence: 'its work may reach into the next test',
   withReset: 'with a service that each test starts for itself',
-  withSeeds: 'with the option between set to reset',
+  withoutStrict: 'with the option strict set to false, which in Go is Lenient()',
 }
 
 interface OpenTest {
   readonly title: string | undefined
   readonly groupIds: readonly string[]
-  readonly clears: boolean
+  readonly step: Step
   readonly isStrict: boolean
 }
 
-const NO_TEST: OpenTest = { title: undefined, groupIds: [], clears: false, isStrict: false }
+const NO_TEST: OpenTest = { title: undefined, groupIds: [], step: 'reset', isStrict: false }
 
 interface Absence {
   /** Such as `has crashed during the test "pays"`. */
@@ -71,21 +72,28 @@ export class RemoteTests {
     this.#settler = new Settler(run, WORDING)
   }
 
-  async begin({ title, services = [], timeoutMs, between, strict: isStrict = false }: BeginTestOptions): Promise<void> {
+  claimData(): void {
+    this.#run.data.claim()
+  }
+
+  async begin({ title, services = [], timeoutMs, between, strict }: BeginTestOptions): Promise<void> {
     const { known } = this.#run.sources
     if (this.#open)
       throw new RangeError(
         `${testName(this.#open.title)} has not ended. Tests that share a broker cannot run concurrently, since it is emptied between them: run them in turn, or give each its own broker. If its run was killed, use odradek control end-test`,
       )
+    this.claimData()
     for (const groupId of services) known.name(groupId, true)
     known.updateWithdrawals(this.#closedAt)
     for (const groupId of this.#absences.keys()) if (!known.isService(groupId)) this.#absences.delete(groupId)
     const groupIds = known.services
-    const clears = between === undefined ? groupIds.length > 0 : between === 'clear'
-    const test = { title, groupIds, clears, isStrict }
+    const step = between ?? (groupIds.length > 0 ? this.#settler.usualStep(true) : 'reset')
+    const isStrict = strict ?? groupIds.length > 0
+    const test = { title, groupIds, step, isStrict }
     this.#open = test
+    this.#run.defaults.isStrict = isStrict
     try {
-      if (clears || groupIds.length > 0) await this.#prepare(test, timeoutMs)
+      if (step !== 'reset' || groupIds.length > 0) await this.#prepare(test, timeoutMs)
       else await (between ? this.#controls.reset({ nodes: true }) : this.#resetUnasked(isStrict))
       this.#begunAt = known.moment
       this.#settler.beginTest()
@@ -115,15 +123,16 @@ export class RemoteTests {
 
   #close(): void {
     this.#open = undefined
+    this.#run.defaults.isStrict = false
     this.#closedAt = this.#run.sources.known.moment
   }
 
   async #judge(open: OpenTest, hasFailed: boolean, givenQuietMs: number | undefined): Promise<TestEnd> {
     const run = this.#run
-    const { title, groupIds, clears, isStrict } = open
+    const { title, groupIds, step, isStrict } = open
     // The report of a failure shows the moment of the failure.
     const ofFailure = await this.#reportIf(hasFailed)
-    const hasApplication = clears || groupIds.length > 0
+    const hasApplication = step !== 'reset' || groupIds.length > 0
     const quietMs = givenQuietMs ?? (hasApplication ? DEFAULT_QUIET_MS : 0)
     const test = { title, hasFailed, awaitsCommits: true, quietMs, isStrict }
     const { troubles, causes, doubts } = await this.#settle(groupIds, test)
@@ -206,7 +215,7 @@ export class RemoteTests {
     warn(resetText(client))
   }
 
-  async #prepare({ groupIds, clears, isStrict }: OpenTest, timeoutMs: number | undefined): Promise<void> {
+  async #prepare({ groupIds, step, isStrict }: OpenTest, timeoutMs: number | undefined): Promise<void> {
     const { known, view } = this.#run.sources
     for (const groupId of groupIds) known.lasting.add(groupId)
     const awaitAll = () => Promise.all(groupIds.map((groupId) => this.#awaitService(groupId, timeoutMs)))
@@ -218,7 +227,7 @@ export class RemoteTests {
       const { doubts } = await this.#settle(groupIds, before)
       if (doubts.length > 0) throw new RangeError(doubts.map(strictText).join('\n'))
     }
-    if (!(clears && (await this.#settler.clear(this.#controls, isStrict)))) {
+    if (!(await this.#settler.clear(this.#controls, step, isStrict))) {
       await this.#controls.reset({ nodes: true })
       await awaitAll()
     }

@@ -1,5 +1,7 @@
 // The end of a test, for the fixtures of Node's runners and for the HTTP routes.
+import { silentLogger } from '../../../base/logger.ts'
 import { listed } from '../../../base/words.ts'
+import { type SeededTopic, writeSeeds } from '../../initial-data/seeds.ts'
 import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../local-cluster/waits.ts'
 import type { TestControls } from '../controls.ts'
 import type { TestRun } from '../test-run.ts'
@@ -14,6 +16,9 @@ const CLEAR_WITHIN_MS = 5000
 
 /** A group id, or the pattern that has matched it. It stays the same when a new instance has another id. */
 export type GroupEntry = string | RegExp
+
+/** What removes the data of a test. */
+export type Step = 'clear' | 'clear and seed' | 'reset'
 
 export interface WatchedService {
   readonly name: string
@@ -54,8 +59,8 @@ export interface Wording {
   readonly consequence: string
   /** How each test gets new services and a reset. */
   readonly withReset: string
-  /** How each test gets the seeds. */
-  readonly withSeeds: string
+  /** How a test accepts a doubt. */
+  readonly withoutStrict: string
 }
 
 /** What a fixture knows about the leftovers of a test. */
@@ -177,9 +182,20 @@ export class Settler {
     return doubts
   }
 
-  /** Empties the topics. Returns false if that takes a reset, which fails the coming test if that is strict. */
-  async clear(controls: Pick<TestControls, 'clear'>, isStrict: boolean): Promise<boolean> {
-    const { mend, warn, seededTopics } = this.#run
+  /**
+   * Returns what a test begins with if the user has not chosen. Each test gets the seeds and the dump.
+   * @param outlastsTests whether a service keeps running, which a reset could make skip records
+   */
+  usualStep(outlastsTests: boolean): Step {
+    if (this.#run.initialData().backup?.dump !== undefined) return 'reset'
+    if (this.#seeded.length === 0) return 'clear'
+    return outlastsTests ? 'clear and seed' : 'reset'
+  }
+
+  /** Returns false if the step is or takes a reset. One that is not asked for fails the coming test if that is strict. */
+  async clear(controls: Pick<TestControls, 'clear'>, step: Step, isStrict: boolean): Promise<boolean> {
+    if (step === 'reset') return false
+    const { mend, warn, initialData, sources, system } = this.#run
     await mend()
     try {
       await controls.clear({ timeoutMs: CLEAR_WITHIN_MS })
@@ -192,11 +208,20 @@ export class Settler {
       else warn(`the fixture resets the broker, since ${error.message}`)
       return false
     }
-    const seeded = this.#hasCleared ? [] : seededTopics()
-    if (seeded.length > 0)
-      warn(`the fixture has removed the seed of ${listed(seeded)}: ${this.#wording.withSeeds}, each test gets it`)
+    const { topics, backup } = initialData()
+    const removed = backup?.dump
+      ? 'the records of load'
+      : this.#seeded.length > 0 && `the seed of ${listed(this.#seeded)}`
+    if (step === 'clear and seed')
+      await writeSeeds(sources.view, topics, system.clock.wallMs(), silentLogger, 'cleared')
+    else if (removed && !this.#hasCleared)
+      warn(`the fixture has removed ${removed}: without the option between, each test begins with those records`)
     this.#hasCleared = true
     return true
+  }
+
+  get #seeded(): string[] {
+    return this.#run.initialData().topics.flatMap(({ name, seed }: SeededTopic) => (seed?.length ? name : []))
   }
 
   /** A test that has failed anyway keeps its own error. */
@@ -214,10 +239,10 @@ export class Settler {
   #judge(name: string, entry: GroupEntry, health: GroupHealth, test: EndedTest, doubt: Doubt): Trouble | undefined {
     const { title, hasFailed, isStrict } = test
     const { warn } = this.#run
-    const { consequence, withReset } = this.#wording
+    const { consequence, withReset, withoutStrict } = this.#wording
     const unfinished = (cause: string): Trouble => {
       doubt(
-        `service ${name} has not finished the records of ${testName(title)} in time, and ${consequence}. ${cause}. If it leaves records uncommitted on purpose, avoid this wait ${withReset}`,
+        `service ${name} has not finished the records of ${testName(title)} in time, and ${consequence}. ${cause}. If it leaves records uncommitted on purpose, avoid this wait ${withReset}${isStrict && !hasFailed ? `, or accept this ${withoutStrict}` : ''}`,
       )
       return 'unfinished'
     }

@@ -1,5 +1,6 @@
 // Calls the controls of a broker in another process. All that it knows of a route is in the table of routes.
 import { exchangeHttp } from '../../../base/system/read-url.ts'
+import { withTopicNames } from '../../../base/topic-name.ts'
 import { namesInPath } from '../../../http/endpoint.ts'
 import type { Shape } from '../../../http/shape.ts'
 import { checkOptionNames, WaitTimeout } from '../../local-cluster/waits.ts'
@@ -87,7 +88,7 @@ export async function callRoute(address: ControlsAddress, name: string, args: re
   const optional = Object.keys(route.fields ?? {}).filter((field) => !names.includes(field))
   if (optional.length > 0) checkOptionNames(options, optional)
   const values = { ...(optional.length > 0 && options), ...Object.fromEntries(names.map((one, at) => [one, args[at]])) }
-  return revived(await requestRoute(address, route, values), route.returns)
+  return revived(await requestRoute(address, route, withTopicNames(values)), route.returns)
 }
 
 /** Turns the times of an answer into dates, and an empty answer into undefined. */

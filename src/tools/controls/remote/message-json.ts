@@ -10,6 +10,16 @@ import type { StoredMessage } from '../controls.ts'
 export const recordJsonOf = ({ topic, partition, offset, timestamp, bytes }: StoredMessage): RecordJson =>
   toRecordJson(topic, partition, { ...bytes, offset, timestamp: timestamp.getTime() } as DecodedRecord)
 
+/** Many parsers of JSON refuse half of a surrogate pair, so here binary data has U+FFFD. */
+export const textJsonOf = (message: StoredMessage): object => ({
+  ...message,
+  key: message.key?.toWellFormed() ?? null,
+  value: message.value?.toWellFormed() ?? null,
+  headers: Object.fromEntries(
+    Object.entries(message.headers).map(([name, text]) => [name, text?.toWellFormed() ?? null]),
+  ),
+})
+
 /** The message with JSON in place of the parts that have been decoded. */
 export function decodedJsonOf(message: StoredMessage, parts: ReadParts): object {
   const [key, value] = PARTS.map((part) => (parts[part] ? new JsonText(jsonForHttp(parts[part])) : message[part]))

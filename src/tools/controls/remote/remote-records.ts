@@ -7,7 +7,7 @@ import type { TypedDecoding } from '../../records/decode-parts.ts'
 import { recordsToSend } from '../../records/given-records.ts'
 import type { RecordJson } from '../../records/record-json.ts'
 import type { MessageTest, MessageWaitOptions, ProducedRecord, ReadOptions, StoredMessage } from '../controls.ts'
-import type { Convert } from '../typed-topic.ts'
+import type { Convert, TopicSettings } from '../typed-topic.ts'
 import { passes } from '../waits/awaited-records.ts'
 import { countOf, recordsText, wantsLatest } from '../waits/message-waits.ts'
 import { type ControlsAddress, callRoute } from './call-route.ts'
@@ -22,9 +22,14 @@ export interface RemoteTopic {
   readonly convert?: Convert
 }
 
-export function produce(address: ControlsAddress, topic: string, given: unknown): Promise<ProducedRecord[]> {
+export function produce(
+  address: ControlsAddress,
+  topic: string,
+  given: unknown,
+  create?: TopicSettings,
+): Promise<ProducedRecord[]> {
   const records = recordsToSend(given, 'produce')
-  return callRoute(address, 'POST /topics/{topic}/messages', [topic, records]) as Promise<ProducedRecord[]>
+  return callRoute(address, 'POST /topics/{topic}/messages', [topic, records, { create }]) as Promise<ProducedRecord[]>
 }
 
 async function converted({ convert }: RemoteTopic, records: unknown): Promise<StoredMessage[]> {

@@ -11,8 +11,7 @@ export function safeLine(text: string, maxLength: number): string {
 }
 
 /** Shows a key or a value in one short piece. */
-export function shownData(bytes: Uint8Array | null, maxLength: number): string {
-  if (bytes === null) return 'null'
+export function shownData(bytes: Uint8Array, maxLength: number): string {
   if (bytes.length === 0) return '(empty)'
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   // No character has more than four bytes.

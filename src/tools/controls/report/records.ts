@@ -78,8 +78,9 @@ async function messageLine(view: ClusterView, message: StoredMessage): Promise<s
   const [parts] = canDecode(view, message.topic) ? await decodedParts(view, 'schemas', [message]).catch(() => []) : []
   const shown = (part: 'key' | 'value', maxLength: number): string => {
     const read = parts?.[part]
+    if (message.bytes[part] === null) return part === 'key' ? '(none)' : '(tombstone)'
     return read === undefined || read.by === 'bytes'
-      ? shownData(message.bytes[part], maxLength)
+      ? shownData(message.bytes[part]!, maxLength)
       : safeLine(read.json, maxLength)
   }
   const { topic, partition, offset } = message

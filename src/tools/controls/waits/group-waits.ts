@@ -1,4 +1,5 @@
 import type { Positions } from '../../../api/activity/positions.ts'
+import type { Named } from '../../../base/topic-name.ts'
 import type { GroupInfo } from '../../client/group-types.ts'
 import { type ClusterView, withRefusal } from '../../local-cluster/cluster-view.ts'
 import { findGroup, groupsWithMembers } from '../../local-cluster/groups.ts'
@@ -85,7 +86,7 @@ async function missingPosition(view: ClusterView, positions: Positions, group: G
 export async function waitForNoLag(
   sources: GroupSources,
   groupId: string,
-  options: LagWaitOptions = {},
+  options: Named<LagWaitOptions> = {},
 ): Promise<CommittedOffset[]> {
   checkOptionNames(options, ['timeoutMs', 'topics'])
   checkNames('topics', options.topics, 'orders')

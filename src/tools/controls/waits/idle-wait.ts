@@ -1,5 +1,6 @@
 import type { Attempts, ComingWrites } from '../../../api/activity/coming-writes.ts'
 import type { Clock } from '../../../base/time.ts'
+import type { Named } from '../../../base/topic-name.ts'
 import { clientText } from '../../../clients/identity.ts'
 import type { Partition } from '../../../replica/partition.ts'
 import { type ClusterView, transactionsOf, withRefusal } from '../../local-cluster/cluster-view.ts'
@@ -10,6 +11,7 @@ import { judgeDepartures } from '../application/departed-groups.ts'
 import { behindText, GroupProgress, type GroupSources, NO_COORDINATOR } from '../application/group-progress.ts'
 import type { Checked, IdleWarnings } from '../application/idle-warnings.ts'
 import { goneServices, goneText } from '../application/services.ts'
+import { unreadInput } from '../application/unread-input.ts'
 import type { IdleWaitOptions } from '../controls.ts'
 import { heldBack } from './message-waits.ts'
 
@@ -40,9 +42,10 @@ export interface IdleSources extends GroupSources {
   readonly clock: Clock
   readonly coming: ComingWrites
   readonly warnings: IdleWarnings
+  readonly isStrict: boolean
 }
 
-export async function waitForIdle(sources: IdleSources, options: IdleWaitOptions = {}): Promise<void> {
+export async function waitForIdle(sources: IdleSources, options: Named<IdleWaitOptions> = {}): Promise<void> {
   checkOptionNames(options, ['groups', 'ignoreTopics', 'quietMs', 'timeoutMs'])
   const { groups, ignoreTopics = [], quietMs = DEFAULT_QUIET_MS } = options
   checkNames('groups', groups, 'billing', { mayBeEmpty: true })
@@ -156,7 +159,10 @@ class IdleWait {
     const counts = (groupId: string, topic: string): boolean =>
       this.#counts(topic) && !groups.get(groupId)?.includes(topic)
     const doubts = await judgeDepartures(this.#sources, { counts, seen })
-    return Array.isArray(doubts) ? { groups, ignored, doubts, omits: 'nothing' } : behind(doubts.groupId, doubts.cause)
+    if (!Array.isArray(doubts)) return behind(doubts.groupId, doubts.cause)
+    const checked = { groups, ignored, doubts, omits: 'nothing' } as const
+    const unread = await unreadInput(this.#sources, checked, this.#sources.warnings.writtenByTest)
+    return unread === undefined ? checked : { cause: unread }
   }
 
   /** Returns the topics of a group, or what it has not finished. */

@@ -14,7 +14,7 @@ for (const [where, config, isCluster] of [
   ['on a cluster', {}, true],
 ] as const) {
   t.test(`a crash at the first record fails every wait for its group until clear, ${where}`, async (t) => {
-    const { broker, service, order, warnings } = await startShop(t, { config }, isCluster)
+    const { broker, service, order, sendOrder, warnings } = await startShop(t, { config }, isCluster)
     await broker.produce('orders', ['before its start'])
     const { crashed } = await service('billing')
     await broker.produce('orders', BROKEN)
@@ -28,7 +28,7 @@ for (const [where, config, isCluster] of [
     await t.rejects(broker.waitForMessages('invoices', 1, SOON), /Group billing has left, and no longer reads orders/)
 
     await broker.clear()
-    await t.resolves(order(), 'whatever the earlier waits have seen')
+    await t.resolves(sendOrder(), 'whatever the earlier waits have seen')
     t.match(warnings(), /^waitForIdle has checked no group.*$/)
 
     await broker.clear()

@@ -11,8 +11,8 @@ import { start, valuesOf } from '../setup.ts'
 import { IN_VAIN, PATIENT, SOON, startShop } from './shop.ts'
 
 t.test('a wait warns if it has checked no group, or none that reads the input', async (t) => {
-  const { broker, service, send, order, warnings } = await startShop(t)
-  await order()
+  const { broker, service, send, sendOrder, warnings } = await startShop(t)
+  await sendOrder()
   t.match(warnings(), /^waitForIdle has checked no group, since none reads a topic.*$/)
   await service('billing', { topics: ['refunds'] })
   for (const topic of ['orders', 'invoices']) {
@@ -105,7 +105,7 @@ t.test('a wait expects no retry that has succeeded after a wait for followers', 
 
 t.test('a write begins the quiet time again at once', async (t) => {
   const { broker } = await start(t, ['orders'])
-  const failure = broker.waitForIdle({ quietMs: 60_000, timeoutMs: 2000 }).catch(String)
+  const failure = broker.waitForIdle({ groups: [], quietMs: 60_000, timeoutMs: 2000 }).catch(String)
   await t.rejects(broker.waitForIdle({ ...SOON, quietMs: 60_000 }), /without writes$/m)
   await broker.produce('orders', ['paid'])
   t.match(await failure, /without writes; the last went to orders-0/)

@@ -76,12 +76,15 @@ export async function startShop(t: Test, options: Pick<BrokerOptions, 'config' |
     await broker.waitForIdle(PATIENT)
   }
 
+  /** Like `order`, by a client, whose record no group need read. */
+  const sendOrder = (): Promise<void> => send('orders', 'paid').then(() => broker.waitForIdle(PATIENT))
+
   /** Returns the warnings of waitForIdle since the last call. */
   const warnings = (): string =>
     written()
       .flatMap(({ args }) => /waitForIdle .*/.exec(String(args[0])) ?? [])
       .join('\n')
-  return { broker, kafka, send, service, dyingService, stopsWithinBatch, order, warnings }
+  return { broker, kafka, send, service, dyingService, stopsWithinBatch, order, sendOrder, warnings }
 }
 
 export function checked(value: string): string {

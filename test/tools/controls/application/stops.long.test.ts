@@ -87,12 +87,12 @@ t.test('each test starts the service with a new group, and ends it before its co
 
 for (const control of ['clear', 'reset'] as const) {
   t.test(`a crash that a test has expected fails no wait after ${control}`, async (t) => {
-    const { broker, service, order } = await startShop(t)
+    const { broker, service, sendOrder } = await startShop(t)
     const { crashed } = await service('billing')
     await broker.produce('orders', BROKEN)
     await crashed
     await broker[control]()
-    await t.resolves(order())
+    await t.resolves(sendOrder())
   })
 }
 
@@ -137,13 +137,13 @@ for (const [who, autoCommit] of [
 
 for (const next of ['clear', 'another service'] as const) {
   t.test(`a process that was killed before its commit fails no wait after ${next}`, async (t) => {
-    const { broker, service, dyingService, order } = await startShop(t)
+    const { broker, service, dyingService, order, sendOrder } = await startShop(t)
     const program = await dyingService()
     await broker.produce('orders', BROKEN)
     await program.exited
     await t.rejects(broker.waitForIdle(IN_VAIN), /group billing/)
     await (next === 'clear' ? broker.clear() : service('billing-2'))
-    await t.resolves(order())
+    await t.resolves(next === 'clear' ? sendOrder() : order())
   })
 }
 

@@ -49,7 +49,7 @@ t.test('an undeclared group fails only the strict tests that give it records', a
   const failureAfter = async (topic: string, options = {}) => {
     await remote.beginTest({ ...STRICT, ...options })
     await remote.produce(topic, ['tea'])
-    await remote.waitForIdle()
+    await remote.waitForIdle({ ignoreTopics: ['invoices'] })
     return (await remote.endTest()).failure
   }
   t.equal(await failureAfter('invoices'), null)

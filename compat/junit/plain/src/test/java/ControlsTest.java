@@ -71,6 +71,16 @@ class ControlsTest {
     }
 
     @Test
+    void differentBytesAreNeverEqual() {
+        try (var own = Broker.start("--formats={\"packed\":{\"value\":\"msgpack\"}}")) {
+            own.produce("packed", NewRecord.json(Map.of("a", new byte[] {-1})).key(new byte[] {'k', -56}));
+            var message = own.messages("packed").get(0);
+            assertArrayEquals(new byte[] {(byte) 0x81, (byte) 0xa1, 'a', (byte) 0xc4, 1, -1}, message.valueBytes());
+            assertEquals("k\udcc8", message.key());
+        }
+    }
+
+    @Test
     void schemasEncodeAndDecode() {
         broker.produce("orders", NewRecord.of("{\"id\":7}").valueSubject("orders-value"));
         assertEquals(0, broker.messages("orders").get(0).valueBytes()[0]);

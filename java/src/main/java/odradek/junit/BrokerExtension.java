@@ -29,7 +29,7 @@ public final class BrokerExtension
 
     /** The services are group ids. Without any, each test begins with a reset, unless {@link #withBetween} says otherwise. */
     public static BrokerExtension of(Broker broker, String... services) {
-        return new BrokerExtension(broker, new Steps(List.of(services), Between.DEFAULT, false, null));
+        return new BrokerExtension(broker, new Steps(List.of(services), Between.DEFAULT, null, null));
     }
 
     /** Returns an extension that begins each test with a clear, or with a reset. */
@@ -39,7 +39,12 @@ public final class BrokerExtension
 
     /** Returns an extension that fails a test which causes a warning that tests may affect each other. */
     public BrokerExtension strict() {
-        return new BrokerExtension(broker, new Steps(steps.services(), steps.between(), true, steps.quiet()));
+        return strict(true);
+    }
+
+    /** With false such a warning fails no test. The default is true if there are services. */
+    public BrokerExtension strict(boolean isStrict) {
+        return new BrokerExtension(broker, new Steps(steps.services(), steps.between(), isStrict, steps.quiet()));
     }
 
     /** Returns an extension that ends a test when nothing has been written for this time. */

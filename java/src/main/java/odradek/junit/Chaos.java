@@ -75,7 +75,7 @@ public final class Chaos {
         return with("allow", List.of(kinds));
     }
 
-    /** With true, {@link Broker#verdict} throws if the run has proved nothing. A feed makes true the default. */
+    /** With true, which is the default, {@link Broker#verdict} throws if the run has proved nothing. */
     public Chaos strict(boolean strict) {
         return with("strict", strict);
     }

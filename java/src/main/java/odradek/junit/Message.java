@@ -2,6 +2,8 @@ package odradek.junit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
@@ -45,7 +47,13 @@ public record Message(
         return fields.text(name + "Encoding") == null ? text.getBytes(UTF_8) : Base64.getDecoder().decode(text);
     }
 
+    /** A byte that is not part of UTF-8 becomes U+DC80 to U+DCFF, so that different bytes are never equal as text. */
     private static String text(byte[] bytes) {
-        return bytes == null ? null : new String(bytes, UTF_8);
+        if (bytes == null) return null;
+        var input = ByteBuffer.wrap(bytes);
+        var text = CharBuffer.allocate(bytes.length);
+        for (var decoder = UTF_8.newDecoder(); decoder.decode(input, text, true).isError(); )
+            text.put((char) (0xdc00 + (input.get() & 0xff)));
+        return text.flip().toString();
     }
 }

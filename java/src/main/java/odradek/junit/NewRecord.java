@@ -8,6 +8,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Builds a record for {@link Broker#produce}. */
 public final class NewRecord {
@@ -98,7 +99,15 @@ public final class NewRecord {
     }
 
     private NewRecord withJson(String name, Object data) {
-        return with(name, data == null ? null : Json.write(data)).with(name + "Encoding", "json");
+        return with(name, data == null ? null : Json.write(data)).with(name + "Encoding", "json")
+                .with(name + "Base64s", base64sIn(data).toList());
+    }
+
+    /** Returns the strings that the JSON has for arrays of bytes, which Avro and MessagePack write as bytes. */
+    private static Stream<String> base64sIn(Object data) {
+        if (data instanceof Map<?, ?> map) return map.values().stream().flatMap(NewRecord::base64sIn);
+        if (data instanceof List<?> list) return list.stream().flatMap(NewRecord::base64sIn);
+        return data instanceof byte[] bytes && bytes.length > 0 ? Stream.of(Base64.getEncoder().encodeToString(bytes)) : Stream.empty();
     }
 
     private NewRecord with(String name, Object value) {

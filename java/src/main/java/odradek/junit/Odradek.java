@@ -74,7 +74,7 @@ public @interface Odradek {
 
     /**
      * The group ids of an application that keeps running between tests. Each test then begins with these services ready and
-     * its topics empty, whatever {@link #reset} and {@link #clear} say. It ends when they have finished its records, and
+     * only the seeds in its topics, whatever {@link #reset} and {@link #clear} say. It ends when they have finished its records, and
      * fails if one of them has crashed. In that case the next Spring test gets a new context.
      */
     String[] services() default {};
@@ -86,10 +86,11 @@ public @interface Odradek {
     Between between() default Between.DEFAULT;
 
     /**
-     * Whether a warning that tests may affect each other fails the test that causes it. Tests that would share their data, as
-     * under Spring, then begin with a clear.
+     * Whether a warning that tests may affect each other fails the test that causes it. Write {@code strict = true} or
+     * {@code strict = false}; the default is true if there are {@link #services}. Strict tests that would share their data, as
+     * under Spring, begin with a clear.
      */
-    boolean strict() default false;
+    boolean[] strict() default {};
 
     /**
      * With {@link #services}, {@link #between} or {@link #strict}, the milliseconds without writes after which a test ends. With

@@ -48,13 +48,15 @@ final class OdradekExtension implements BeforeAllCallback, BeforeEachCallback, A
         fixture.publishAddress();
         var annotation = fixture.options.annotation();
         var resets = !annotation.clear() && fixture.options.resets() && !usesSpring(context);
-        if (!fixture.services.isEmpty() || annotation.between() != Between.DEFAULT || annotation.strict()) {
+        var isStrict = annotation.strict().length == 0 ? null : Boolean.valueOf(annotation.strict()[0]);
+        if (!fixture.services.isEmpty() || annotation.between() != Between.DEFAULT || Boolean.TRUE.equals(isStrict)) {
             var between = annotation.between() == Between.DEFAULT && fixture.services.isEmpty() && !resets
                     ? Between.CLEAR : annotation.between();
             var quiet = annotation.quietMs() < 0 ? null : Duration.ofMillis(annotation.quietMs());
-            test.begin(new Steps(fixture.services, between, annotation.strict(), quiet));
+            test.begin(new Steps(fixture.services, between, isStrict, quiet));
             return;
         }
+        if (resets || annotation.clear()) broker.http.route("POST /test/claim").send();
         if (resets) broker.resetWithNodes();
         else broker.recover();
         if (annotation.clear()) broker.clear();

@@ -35,7 +35,7 @@ final class RunningTest {
         broker.http.route("POST /test/begin").with("title", title).with("timeoutMs", timeoutMs)
                 .with("services", steps.services().isEmpty() ? null : String.join(",", steps.services()))
                 .with("between", steps.between() == Between.DEFAULT ? null : steps.between().name().toLowerCase(Locale.ROOT))
-                .with("strict", steps.isStrict() ? true : null).send();
+                .with("strict", steps.isStrict()).send();
         quiet = steps.quiet();
         hasBegun = true;
     }

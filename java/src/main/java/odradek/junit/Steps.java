@@ -6,6 +6,7 @@ import java.util.List;
 /**
  * The options for the steps around a test.
  *
+ * @param isStrict null lets the broker choose
  * @param quiet null lets the broker choose
  */
-record Steps(List<String> services, Between between, boolean isStrict, Duration quiet) {}
+record Steps(List<String> services, Between between, Boolean isStrict, Duration quiet) {}
