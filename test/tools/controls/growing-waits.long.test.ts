@@ -84,6 +84,14 @@ for (const isRemote of [false, true]) {
   })
 }
 
+t.test('a wait that succeeds at once calls its predicate once for each record', async (t) => {
+  const { broker } = await start(t, ['orders'])
+  await broker.produce('orders', ['a', 'a', 'b'])
+  const seen = new Set<unknown>()
+  const isFirst = ({ value }: StoredMessage) => seen.size < seen.add(value).size
+  t.same(valuesOf(await broker.waitForMessages('orders', isFirst, { count: 2 })), ['a', 'b'])
+})
+
 t.test('the route of changes returns what is new, and everything for a cursor that it does not know', async (t) => {
   const { broker } = await start(t, ['orders'], { controls: 0 })
   const get = async (query = '') =>

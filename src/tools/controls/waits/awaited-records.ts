@@ -24,6 +24,8 @@ export class AwaitedRecords {
   #all: StoredMessage[] = []
   #passed = new Set<StoredMessage>()
   #retestAt = 0
+  /** Whether the last read has tested all records. */
+  #isFresh = true
 
   constructor(convert: Convert, test: MessageTest | undefined, latest: boolean) {
     this.#convert = convert
@@ -41,6 +43,7 @@ export class AwaitedRecords {
   }
 
   async read(ranges: readonly LogRange[]): Promise<void> {
+    this.#isFresh = this.#all.length === 0
     this.#retest()
     if (ranges.length === 0) return
     const starts = new Map(ranges.map(({ partition, from }) => [partition.index, from]))
@@ -64,7 +67,9 @@ export class AwaitedRecords {
       partition,
       timestampMs: timestamp.getTime(),
     }))
-    const found = this.#test ? all.filter((message) => this.#judge(message)) : all
+    const found = this.#test
+      ? all.filter((message) => (this.#isFresh ? this.#passed.has(message) : this.#judge(message)))
+      : all
     return found.length >= count ? found : undefined
   }
 
