@@ -94,7 +94,7 @@ t.test('a voter whose disk was replaced is a finding, and a standby controller o
 })
 
 t.test('a cluster that has grown with the safety of one node is named', async (t) => {
-  const c = await scenario(t, { brokers: 1, config: { 'min.insync.replicas': '1' }, topics: {} })
+  const c = await scenario(t, { brokers: 1, statesFactors: false, config: { 'min.insync.replicas': '1' }, topics: {} })
   const logged = watchLogs(c)
   await c.ask(1, API_KEY.FIND_COORDINATOR, { coordinatorKeys: ['g'] })
   t.same(await doctor(c), CLEAN)
