@@ -227,10 +227,11 @@ export function formScenarios({ tab, second, url, registryUrl }) {
       const startMs = Date.now()
       const [saved] = await Promise.all([page.waitForEvent('download'), button('Download all').click()])
       await sees('Downloaded 100,000 records.')
+      const downloadMs = Date.now() - startMs
+      await tab.open(broker.url, 'topic', { name: 'all', latest: 1 })
+      await sees('all has more than 64,000 live keys. Use odradek consume --latest.')
       const peakMib = /VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${broker.pid}/status`, 'utf8'))[1] / 1024
-      note(
-        `downloaded in ${Date.now() - startMs} ms; the broker has used at most ${Math.round(peakMib)} of ${MEMORY_MIB} MiB`,
-      )
+      note(`downloaded in ${downloadMs} ms; the broker has used at most ${Math.round(peakMib)} of ${MEMORY_MIB} MiB`)
       assert(peakMib < MEMORY_MIB)
       odradek(['produce', 'again'], readFileSync(await saved.path()))
       const restored = odradek(['consume', 'again', '--from-beginning', '--exit']).trim().split('\n').map(JSON.parse)

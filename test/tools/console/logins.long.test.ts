@@ -77,6 +77,18 @@ t.test('a console that holds the login of a file demands the token that it has p
   )
 })
 
+t.test('a client certificate is a credential too, but the certificate of a trusted CA is not', async (t) => {
+  await using broker = await startBroker({ tls: true })
+  const { ca, key, cert } = broker.tls!
+  const trusting = `security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.certificates=${ca.replaceAll('\n', ' ')}\n`
+  const own = `ssl.keystore.type=PEM\nssl.keystore.key=${key.replaceAll('\n', ' ')}\nssl.keystore.certificate.chain=${cert.replaceAll('\n', ' ')}\n`
+  const folder = t.testdir({ trusting, presenting: trusting + own })
+  const tokenWith = async (file: string) =>
+    (await consoleOf(t, '-b', broker.bootstrapServers, '--command-config', join(folder, file))).token
+  t.equal(await tokenWith('trusting'), undefined)
+  t.ok(await tokenWith('presenting'))
+})
+
 t.test('the password of a registry is a credential too, and a console without any needs no token', async (t) => {
   await using broker = await startBroker({ schemaRegistry: true })
   const tokenWith = async (registry: string) =>

@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { MIB } from '../../../base/byte-size.ts'
 import { heapLimitBytes } from '../../../base/system/heap.ts'
+import { processMemory } from '../../../base/system/memory.ts'
 import type { Timer } from '../../../base/time.ts'
 import { HttpError } from '../../../http/routes.ts'
 import type { TopicMetadata } from '../../client/client.ts'
@@ -16,11 +17,14 @@ import { pour } from './search.ts'
 /** A reading holds all keys, and its result only 8 bytes for each. So readings are fewer, and are dropped sooner. */
 const KEPT = { readings: { most: 2, forMs: 30_000 }, results: { most: 16, forMs: 30 * 60_000 } }
 const MAX_KEYS = 1_000_000
-/** At its peak a key takes about 500 bytes, and three times its length. Two readings must leave half of the heap. */
-const limits = (): LatestLimits => ({
-  keys: Math.min(MAX_KEYS, Math.floor(heapLimitBytes() / 4096 / 1000) * 1000),
-  bytes: Math.floor(heapLimitBytes() / 24 / MIB) * MIB,
-})
+const KEYS_PER_MIB = 250
+
+/** At its peak a key takes about 500 bytes, and three times its length. Two readings leave half of the memory. */
+function limits(): LatestLimits {
+  const bytes = Math.min(heapLimitBytes(), processMemory().household.bytes)
+  return { keys: Math.min(MAX_KEYS, Math.floor(bytes / MIB) * KEYS_PER_MIB), bytes: Math.ceil(bytes / 24 / MIB) * MIB }
+}
+
 const NO_VALUE = Buffer.alloc(0)
 
 export class LatestOffsets {
