@@ -56,17 +56,8 @@ export function clusterCommands({ servers, commandConfig }: Reach = {}) {
     setFeature: (feature: string, level: number) => line('features', 'set', `${feature}=${level}`),
     showRecord: (at: Partition, offset: number) =>
       line('consume', ...positional('--topic', placeOf(at)), '--offset', offset, '--max-messages', 1),
-    /** Without an offset, the record is the one at the group's committed offset. */
-    skipRecord: (group: string, at: Partition, offset: number | undefined) =>
-      reset(
-        group,
-        placeOf(at),
-        ...(offset === undefined ? ['--shift-by', 1] : ['--to-offset', offset + 1]),
-        '--execute',
-      ),
-    /** Without an id, it only lists the topics. */
-    purgeStored: (topicId?: string) =>
-      line('storage', 'purge', ...(topicId === undefined ? [] : [`--topic-id=${topicId}`])),
+    skipRecord: (group: string, at: Partition, offset: number) =>
+      reset(group, placeOf(at), '--to-offset', offset + 1, '--execute'),
     takeOverStore: () => line('storage', 'take-over'),
     terminateTransaction: (transactionalId: string) =>
       line('transactions', 'terminate', ...positional('--transactional-id', transactionalId)),

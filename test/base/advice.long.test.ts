@@ -33,7 +33,7 @@ const run = (line: string) => runCommand(wordsOf(line).slice(1))
 const USES: { [Name in keyof ClusterCommands]: [args: Parameters<ClusterCommands[Name]>, output: RegExp] } = {
   showRecord: [[ORDERS, 1], /^b\n$/],
   moveGroupToStart: [[GROUP, 'orders'], /orders +0 .* 0\n/],
-  skipRecord: [[GROUP, ORDERS, undefined], /orders +0 .* 1\n/],
+  skipRecord: [[GROUP, ORDERS, 0], /orders +0 .* 1\n/],
   moveGroupToEnd: [[GROUP, ORDERS], /orders +0 .* 3\n/],
   truncate: [[ORDERS, 2], /orders.* 2\b/],
   createTopic: [['new'], /Created .*new/],
