@@ -58,6 +58,9 @@ export function clusterCommands({ servers, commandConfig }: Reach = {}) {
       line('consume', ...positional('--topic', placeOf(at)), '--offset', offset, '--max-messages', 1),
     skipRecord: (group: string, at: Partition, offset: number) =>
       reset(group, placeOf(at), '--to-offset', offset + 1, '--execute'),
+    /** Without an id, it only lists the topics. */
+    purgeStored: (topicId?: string) =>
+      line('storage', 'purge', ...(topicId === undefined ? [] : [`--topic-id=${topicId}`])),
     takeOverStore: () => line('storage', 'take-over'),
     terminateTransaction: (transactionalId: string) =>
       line('transactions', 'terminate', ...positional('--transactional-id', transactionalId)),
