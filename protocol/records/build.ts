@@ -31,6 +31,8 @@ export interface RecordInput {
   offsetDelta?: number
 }
 
+const NO_HEADERS: readonly RecordHeader[] = []
+
 export interface BatchHeader {
   /** The offset of the first record. The default is 0. */
   baseOffset?: number
@@ -93,7 +95,7 @@ export function buildBatch(input: BatchInput): Buffer {
   return finishBatch(prependHeader(compress(codec, body, { level: input.level })), header)
 }
 
-function prependHeader(records: Buffer): Buffer {
+export function prependHeader(records: Buffer): Buffer {
   const batch = Buffer.allocUnsafe(BATCH_OVERHEAD + records.length)
   records.copy(batch, BATCH_OVERHEAD)
   return batch
@@ -145,9 +147,9 @@ export function checkTimestamp(timestamp: number): void {
 }
 
 /** Returns the size of a record without its length field. */
-function sizeOfBody(record: RecordInput, index: number, baseTimestamp: number): number {
+export function sizeOfBody(record: RecordInput, index: number, baseTimestamp: number): number {
   checkTimestamp(record.timestamp)
-  const headers = record.headers ?? []
+  const headers = record.headers ?? NO_HEADERS
   let size =
     1 +
     sizeOfVarlong(record.timestamp - baseTimestamp) +
@@ -164,7 +166,7 @@ function sizeOfBody(record: RecordInput, index: number, baseTimestamp: number): 
 
 const sizeOfBytes = (bytes: Buffer | null) => (bytes === null ? 1 : sizeOfVarint(bytes.length) + bytes.length)
 
-function writeRecord(
+export function writeRecord(
   to: Buffer,
   start: number,
   record: RecordInput,
@@ -178,7 +180,7 @@ function writeRecord(
   at = writeVarint(to, record.offsetDelta ?? index, at)
   at = writeBytes(to, record.key, at)
   at = writeBytes(to, record.value, at)
-  const headers = record.headers ?? []
+  const headers = record.headers ?? NO_HEADERS
   at = writeVarint(to, headers.length, at)
   for (const header of headers) {
     at = writeVarint(to, Buffer.byteLength(header.key), at)
@@ -191,7 +193,7 @@ function writeRecord(
 function writeBytes(to: Buffer, bytes: Buffer | null, start: number): number {
   if (bytes === null) return writeVarint(to, -1, start)
   const at = writeVarint(to, bytes.length, start)
-  bytes.copy(to, at)
+  to.set(bytes, at)
   return at + bytes.length
 }
 

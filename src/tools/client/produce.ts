@@ -1,6 +1,7 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { Codec } from '../../../protocol/compression/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { groupBy } from '../../base/group-by.ts'
 import type { Connection } from './client.ts'
 import { type GuardOptions, guardInternalTopics } from './internal-topics.ts'
 import type { Outcome } from './outcomes.ts'
@@ -38,29 +39,57 @@ export interface ProduceOptions extends GuardOptions {
   readonly timeoutMs?: number
 }
 
+type Produced = Outcome & { readonly baseOffset: number }
+
 /**
- * Writes one batch to the leader of its partition. With acks=0 the base offset is -1, and a refusal is a PeerError.
- * @throws InternalTopicError if the topic is internal and `options` does not allow writing to it
+ * Writes batches of different partitions to their leader, in one request. Either all name their topic's id, or none does.
+ * With acks=0 the base offsets are -1, and a refusal is a PeerError.
+ * @throws InternalTopicError if a topic is internal and `options` does not allow writing to it
  */
-export async function produceBatch(
+export async function produceBatches(
   leader: Connection,
-  { topic, topicId, partition, records }: BatchToProduce,
+  batches: readonly BatchToProduce[],
   options: ProduceOptions,
-): Promise<Outcome & { readonly baseOffset: number }> {
-  guardInternalTopics('produce', [topic], options)
+): Promise<Produced[]> {
+  const byTopic = groupBy(batches, ({ topic }) => topic)
+  guardInternalTopics('produce', [...byTopic.keys()], options)
   const { acks, timeoutMs = leader.timeoutMs } = options
-  const about = partitionText({ topic, partition })
-  const target = topicId === undefined ? { name: topic } : { topicId }
-  const version = topicId === undefined ? { version: VERSION_WITH_NAMES } : {}
-  const request = { acks, timeoutMs, topicData: [{ ...target, partitionData: [{ index: partition, records }] }] }
+  const topicData = Array.from(byTopic, ([name, ofTopic]) => ({
+    ...(ofTopic[0]!.topicId === undefined ? { name } : { topicId: ofTopic[0]!.topicId }),
+    partitionData: ofTopic.map(({ partition: index, records }) => ({ index, records })),
+  }))
+  const version = batches[0]!.topicId === undefined ? { version: VERSION_WITH_NAMES } : {}
+  const request = { acks, timeoutMs, topicData }
   if (acks === ACKS.NONE) {
     await leader.sendOneWay(API_KEY.PRODUCE, request, version)
     // A broker handles the requests of a connection in order, and closes it if it refuses a batch with acks=0. So the
     // response to any later request shows that the batch has been appended.
     await leader.send(API_KEY.METADATA, { topics: [], allowAutoTopicCreation: false })
-    return { about, errorCode: ErrorCode.NONE, baseOffset: -1 }
+    return batches.map((batch) => ({ about: partitionText(batch), errorCode: ErrorCode.NONE, baseOffset: -1 }))
   }
   const { responses } = await leader.send(API_KEY.PRODUCE, request, version)
-  const { errorCode, errorMessage, baseOffset } = responses[0]!.partitionResponses[0]!
-  return { about, errorCode, errorMessage, baseOffset }
+  const answers = new Map(
+    responses.flatMap(({ name, topicId, partitionResponses }) =>
+      partitionResponses.map((answer) => [`${name || topicId} ${answer.index}`, answer] as const),
+    ),
+  )
+  return batches.map((batch) => {
+    const { errorCode, errorMessage, baseOffset } =
+      answers.get(`${batch.topic} ${batch.partition}`) ??
+      answers.get(`${batch.topicId} ${batch.partition}`) ??
+      UNANSWERED
+    return { about: partitionText(batch), errorCode, errorMessage, baseOffset }
+  })
 }
+
+const UNANSWERED = {
+  errorCode: ErrorCode.UNKNOWN_SERVER_ERROR,
+  errorMessage: 'the response lacks this partition',
+  baseOffset: -1,
+}
+
+export const produceBatch = async (
+  leader: Connection,
+  batch: BatchToProduce,
+  options: ProduceOptions,
+): Promise<Produced> => (await produceBatches(leader, [batch], options))[0]!

@@ -1,56 +1,43 @@
-import { ErrorCode } from '../../../protocol/errors.ts'
-import type { RecordInput } from '../../../protocol/records/build.ts'
 import { partitionOfKey } from '../../../protocol/records/partitioner.ts'
+import { SlabPool } from '../../base/slabs.ts'
 import type { NewRecord } from '../records/record-json.ts'
-import { BatchFiller, upperSizeOf } from './batch-filler.ts'
-import { type Batch, BatchSender, type SenderOptions, UnknownOutcome } from './batch-sender.ts'
+import { BATCH_BYTES, BatchSender, type SenderOptions } from './batch-sender.ts'
 import type { Client } from './client.ts'
 import { ClientError } from './client-error.ts'
 import { topicConfigs } from './configs.ts'
 import { guardInternalTopics } from './internal-topics.ts'
 import { CHECK_INTERVAL_MS, currentLeaders } from './leader-watch.ts'
 import { awaitCreation } from './missing-topic.ts'
+import { OutgoingBatch } from './outgoing-batch.ts'
 import { ACKS } from './produce.ts'
-import { errorCodeOf, retrying } from './retry.ts'
-import { partitionKey } from './topic-partitions.ts'
+import { retrying } from './retry.ts'
 
-/**
- * The approximate maximum size of a batch, in bytes. A record that is larger than this is sent in a batch of its own.
- */
-export const BATCH_BYTES = 256 * 1024
-const TOO_LARGE: ReadonlySet<number | undefined> = new Set([
-  ErrorCode.MESSAGE_TOO_LARGE,
-  ErrorCode.RECORD_LIST_TOO_LARGE,
-])
+/** `send` returns when at most this many bytes wait for their confirmation. */
+const UNCONFIRMED_BYTES = 6 * 1024 * 1024
+/** Older metadata may lack new partitions. */
+const METADATA_MS = 1000
 
 interface ProducerOptions extends SenderOptions {
   /**
-   * If true, all records without a key go to the same partition until the next flush, which preserves their order. This
+   * If true, all records without a key go to the same partition until they are sent, which preserves their order. This
    * is sticky partitioning (KIP-480).
    */
   readonly isSticky?: boolean
-  /** Called after each batch, with the number of records sent so far. */
-  onSent?(sent: number): void
-  /** With acks=0, the producer goes on after a batch that may be lost, and calls this with a message for the user. */
-  onUnconfirmed(message: string): void
 }
 
-/** Gathers records into batches, and sends the batches to their leaders in order. */
+/** Gathers records into batches, and holds them until `send` or `flush`. */
 export class RecordProducer {
-  /** Number of records that were sent. */
-  sent = 0
-  /** Approximate size of the records that wait for `flush`. */
+  /** The size of the records that are held. */
   heldBytes = 0
   readonly #client: Client
   readonly #options: ProducerOptions
   readonly #sender: BatchSender
-  /** The records that wait for `flush`, by partition. */
-  readonly #held = new Map<string, Batch & { readonly records: RecordInput[] }>()
-  /** The batch size for each topic of which a limit is known. */
-  readonly #limits = new Map<string, number>()
-  #unconfirmed = 0
+  readonly #pool = new SlabPool()
+  /** By topic and partition. The last batch of a partition takes further records. */
+  readonly #held = new Map<string, OutgoingBatch[][]>()
   #round: number
   #checkedMs = Number.NEGATIVE_INFINITY
+  #lookedUpMs = Number.NEGATIVE_INFINITY
 
   constructor(client: Client, options: ProducerOptions) {
     this.#client = client
@@ -61,6 +48,11 @@ export class RecordProducer {
     this.#round = options.isSticky ? client.system.random.below(2 ** 16) : 0
   }
 
+  /** The number of records that the leaders have confirmed. */
+  get sent(): number {
+    return this.#sender.sent
+  }
+
   /** Looks up a topic, which the broker may create. This must precede the topic's first record. */
   async open(topic: string): Promise<void> {
     // The metadata request could already create a protected topic.
@@ -69,10 +61,11 @@ export class RecordProducer {
       if (!(await awaitCreation(this.#client, topic, error))) throw error
       await this.#sender.lookUp([topic], { create: true })
     })
+    if (this.#sender.topics.size === 1) this.#lookedUpMs = this.#client.system.clock.monotonicMs()
     if (this.#options.acks !== ACKS.NONE) return
     // With acks=0, no response would say that a batch is too large.
     const configs = await retrying(this.#client, () => topicConfigs(this.#client, [topic], ['max.message.bytes']))
-    this.#limits.set(topic, Math.min(Number(configs.get(topic)?.[0]?.value ?? BATCH_BYTES), BATCH_BYTES))
+    this.#sender.limits.set(topic, Math.min(Number(configs.get(topic)?.[0]?.value ?? BATCH_BYTES), BATCH_BYTES))
   }
 
   /** Returns the number of a topic's partitions, or undefined if the topic has not been opened. */
@@ -81,74 +74,78 @@ export class RecordProducer {
   }
 
   /**
-   * Queues a record. If the record names no partition, the hash of its key selects one, as in Kafka's Java client.
+   * Holds a record. If the record names no partition, the hash of its key selects one, as in Kafka's Java client.
    * Records without a key are spread round-robin over the partitions, unless sticky partitioning is on.
    */
-  add(topic: string, record: NewRecord): void {
+  add(topic: string, record: Omit<NewRecord, 'topic'>): void {
     const { key, value, headers, timestamp = this.#client.system.clock.wallMs() } = record
     const count = this.partitionCount(topic)!
     const partition = record.partition ?? (key ? partitionOfKey(key, count) : this.#round % count)
     if (record.partition === undefined && !key && !this.#options.isSticky) this.#round++
-    const name = partitionKey({ topic, partition })
-    if (!this.#held.has(name)) this.#held.set(name, { topic, partition, records: [] })
-    const input = { timestamp, key, value, headers }
-    this.#held.get(name)!.records.push(input)
-    this.heldBytes += upperSizeOf(input)
+    const ofTopic = this.#held.get(topic) ?? this.#held.set(topic, []).get(topic)!
+    ofTopic[partition] ??= [new OutgoingBatch(this.#pool)]
+    const batches = ofTopic[partition]
+    const [input, maxBytes] = [{ timestamp, key, value, headers }, this.#sender.limits.get(topic) ?? BATCH_BYTES]
+    let batch = batches[batches.length - 1]!
+    this.heldBytes -= batch.sizeBytes
+    if (!batch.tryAdd(input, maxBytes)) {
+      this.heldBytes += batch.sizeBytes
+      batch = new OutgoingBatch(this.#pool, Math.min(batch.sizeBytes + 1024, BATCH_BYTES))
+      batch.tryAdd(input, maxBytes)
+      batches.push(batch)
+    }
+    this.heldBytes += batch.sizeBytes
   }
 
-  async flush(): Promise<void> {
-    const held = [...this.#held.values()]
-    if (held.length === 0) return
-    if (this.#options.isSticky) this.#round++
+  /** Begins to send the records that are held. It waits only while too many earlier ones are not confirmed. */
+  send(): Promise<void> {
+    return this.#send(UNCONFIRMED_BYTES)
+  }
+
+  /** Resolves when all records are confirmed. */
+  flush(): Promise<void> {
+    return this.#send(0)
+  }
+
+  /** Drops the records that are held, and waits for the outcome of the others, so that `sent` is final. */
+  abandon(): Promise<void> {
+    this.#held.clear()
+    return this.flush()
+  }
+
+  async #send(leftBytes: number): Promise<void> {
+    const held = [...this.#held]
     this.#held.clear()
     this.heldBytes = 0
-    const topics = [...new Set(held.map(({ topic }) => topic))]
-    await this.#maybeLeaveCutOffBroker(topics)
-    // Leaders may have moved while the input paused. With acks=0, a batch to an old leader is lost.
-    await this.#sender.lookUp(topics)
-    for (const batch of held) await this.#sendInParts(batch)
+    if (held.length > 0) {
+      if (this.#options.isSticky) this.#round++
+      await this.#renewLeaders(held.map(([topic]) => topic))
+    }
+    for (const [topic, partitions] of held)
+      partitions.forEach((batches, partition) => {
+        for (const batch of batches) this.#sender.add({ topic, partition }, batch)
+      })
+    await this.#sender.send(leftBytes)
   }
 
-  /** Except with acks=all, an old leader that is cut off confirms records, and drops them when it is back. */
-  async #maybeLeaveCutOffBroker(topics: readonly string[]): Promise<void> {
+  async #renewLeaders(topics: readonly string[]): Promise<void> {
     const { clock } = this.#client.system
-    if (this.#options.acks === ACKS.ALL || clock.monotonicMs() - this.#checkedMs < CHECK_INTERVAL_MS) return
-    await retrying(this.#client, () => currentLeaders(this.#client, topics))
-    this.#checkedMs = clock.monotonicMs()
+    // Except with acks=all, an old leader that is cut off confirms records, and drops them when it is back.
+    const isCheckDue = this.#options.acks !== ACKS.ALL && clock.monotonicMs() - this.#checkedMs >= CHECK_INTERVAL_MS
+    if (isCheckDue) {
+      await retrying(this.#client, () => currentLeaders(this.#client, topics))
+      this.#checkedMs = clock.monotonicMs()
+    }
+    // Leaders may have moved while the input paused. With acks=0, a batch to an old leader is lost.
+    if (!isCheckDue && this.#options.acks !== ACKS.NONE && clock.monotonicMs() - this.#lookedUpMs < METADATA_MS) return
+    await this.#sender.lookUp(topics)
+    this.#lookedUpMs = clock.monotonicMs()
   }
 
   /** Sends the remaining records. Throws ClientError if any record may have been lost. */
   async finish(): Promise<void> {
     await this.flush()
-    if (this.#unconfirmed > 0)
-      throw new ClientError(`Records that may have been lost with acks=0: ${this.#unconfirmed}.`)
-  }
-
-  async #sendInParts(batch: Batch): Promise<void> {
-    const limitOf = () => this.#limits.get(batch.topic) ?? BATCH_BYTES
-    const limit = limitOf()
-    const parts: Batch[] = []
-    const filler = new BatchFiller((records) => parts.push({ ...batch, records }))
-    for (const record of batch.records) filler.add(record, limit)
-    filler.closeBatch()
-    for (const part of parts) await (limitOf() < limit ? this.#sendInParts(part) : this.#send(part))
-  }
-
-  async #send(batch: Batch): Promise<void> {
-    const { topic, records } = batch
-    try {
-      await this.#sender.send(batch)
-      this.sent += records.length
-      this.#options.onSent?.(this.sent)
-    } catch (error) {
-      if (TOO_LARGE.has(errorCodeOf(error)) && records.length > 1) {
-        this.#limits.set(topic, records.reduce((sum, record) => sum + upperSizeOf(record), 0) / 2)
-        return this.#sendInParts(batch)
-      }
-      if (!(error instanceof UnknownOutcome) || this.#options.acks !== ACKS.NONE) throw error
-      this.#unconfirmed += records.length
-      this.#options.onUnconfirmed(error.message)
-      await this.#sender.lookUp([topic])
-    }
+    const { unconfirmed } = this.#sender
+    if (unconfirmed > 0) throw new ClientError(`Records that may have been lost with acks=0: ${unconfirmed}.`)
   }
 }

@@ -9,7 +9,7 @@ import { type IsolationLevel, OFFSET_OF, offsetsAt } from './offsets.ts'
 import { isPassing, isPassingForTopic, Retries } from './retry.ts'
 import { leaderOf, NO_LEADER, partitionKey, partitionText, positionText } from './topic-partitions.ts'
 
-const LIMITS = { maxWaitMs: 500, maxBytes: 32 * 1024 * 1024, partitionMaxBytes: 1024 * 1024 }
+const LIMITS = { maxWaitMs: 500, maxBytes: 8 * 1024 * 1024, partitionMaxBytes: 1024 * 1024 }
 const BEYOND_THE_END =
   'The partition ends before this offset. Probably the broker was reset, the topic was created again, or records were lost in an unclean election. Start reading anew.'
 
@@ -34,6 +34,7 @@ export type FetchedRecord = DecodedRecord & {
 
 export interface Fetched {
   readonly position: Position
+  /** Each use decodes them, so that the objects of only one partition exist at a time. */
   readonly records: readonly FetchedRecord[]
   /** The offset after the last fetched batch. Reading continues at this offset. */
   readonly next: number
@@ -178,7 +179,17 @@ export class TopicReader {
       check(errorCode, positionText(position), BEYOND_THE_END)
     }
     check(errorCode, positionText(position))
-    return [{ position, ...decode(answer, position.offset, this.#options) }]
+    const [{ offset }, options] = [position, this.#options]
+    const next = answer.batches.reduce((end, { batch }) => Math.max(end, batch.nextOffset), offset)
+    return [
+      {
+        position,
+        next,
+        get records() {
+          return decode(answer, offset, options)
+        },
+      },
+    ]
   }
 }
 
@@ -190,16 +201,17 @@ function decode(
   answer: FetchedPartition,
   offset: number,
   { keepsAborted, headers = true }: ReaderOptions,
-): { records: FetchedRecord[]; next: number } {
+): FetchedRecord[] {
   const records: FetchedRecord[] = []
-  let next = offset
   for (const { batch, isAborted } of answer.batches) {
-    next = Math.max(next, batch.nextOffset)
     if (batch.isControl || (isAborted && !keepsAborted)) continue
     const hasAppendTime = batch.timestampType === TimestampType.LOG_APPEND_TIME
-    const marks = { ...(isAborted && { isAborted }), ...(hasAppendTime && { hasAppendTime }) }
+    const marks = (isAborted || hasAppendTime) && {
+      ...(isAborted && { isAborted }),
+      ...(hasAppendTime && { hasAppendTime }),
+    }
     for (const record of readRecords(batch, { headers }))
-      if (record.offset >= offset) records.push(Object.assign(record, marks))
+      if (record.offset >= offset) records.push(marks ? Object.assign(record, marks) : record)
   }
-  return { records, next }
+  return records
 }

@@ -1,6 +1,7 @@
 import type { DecodedRecord } from '../../../../protocol/records/record.ts'
 import { toRecordJson } from '../../../tools/records/record-json.ts'
 import { CommandError } from '../common/command-error.ts'
+import type { OutputBuffer } from '../common/output-buffer.ts'
 import { unescapedBytes } from '../escapes.ts'
 
 export interface OutputOptions {
@@ -54,7 +55,7 @@ export const FORMAT_TOKENS =
 const bytesOf = (printed: ReturnType<Field>): Buffer =>
   Buffer.isBuffer(printed) ? printed : Buffer.from(String(printed ?? ''))
 
-export type RecordFormat = (record: DecodedRecord, source: Source) => Buffer
+export type RecordFormat = (record: DecodedRecord, source: Source, output: OutputBuffer) => void
 
 /**
  * Returns the function that formats a record for output: as a line of raw bytes, by a format string, or as JSON. Throws
@@ -66,11 +67,17 @@ export function recordFormat({ json, format, keySeparator }: OutputOptions): Rec
       `--format cannot be combined with --${json ? 'json' : 'key-separator'}: leave out one of them.`,
     )
   if (json)
-    return (record, { topic, partition }) => Buffer.from(`${JSON.stringify(toRecordJson(topic, partition, record))}\n`)
+    return (record, { topic, partition }, output) =>
+      output.add(`${JSON.stringify(toRecordJson(topic, partition, record))}\n`)
   const fields = parseFormat(
     format ?? (keySeparator === undefined ? '%s\n' : `%k${keySeparator.replaceAll('%', '%%')}%s\n`),
   )
-  return (record, source) => Buffer.concat(fields.map((field) => bytesOf(field(record, source))))
+  return (record, source, output) => {
+    for (const field of fields) {
+      const printed = field(record, source)
+      if (printed !== null) output.add(typeof printed === 'number' ? String(printed) : printed)
+    }
+  }
 }
 
 function parseFormat(format: string): Field[] {

@@ -1,6 +1,7 @@
 import type { DecodedRecord } from '../../../../protocol/records/record.ts'
 import type { TopicReader } from '../../../tools/client/topic-reader.ts'
-import { isOutputClosed, writeOut } from '../common/standard-output.ts'
+import { OutputBuffer } from '../common/output-buffer.ts'
+import { isOutputClosed } from '../common/standard-output.ts'
 import type { RecordDecoder } from './consume-decode.ts'
 import type { RecordFormat } from './consume-output.ts'
 
@@ -20,6 +21,7 @@ interface PrinterOptions {
 /** Prints and counts records until their number reaches --max-messages. */
 export class Printer {
   readonly #options: PrinterOptions
+  readonly #output = new OutputBuffer()
   #left: number
   #printed = 0
   #idleSinceMs: number | undefined
@@ -75,10 +77,15 @@ export class Printer {
 
   async #write(records: readonly DecodedRecord[], source: { topic: string; partition: number }): Promise<void> {
     const { decoder, format } = this.#options
-    if (decoder === undefined) return writeOut(Buffer.concat(records.map((record) => format(record, source))))
-    // Records are formatted and written one at a time, since a record's JSON can be far larger than the record.
-    for (const record of records)
-      await writeOut(format(await decoder.decode(record, source.topic, source.partition), source))
+    const output = this.#output
+    try {
+      for (const record of records) {
+        format(decoder ? await decoder.decode(record, source.topic, source.partition) : record, source, output)
+        if (output.isFull) await output.flush()
+      }
+    } finally {
+      await output.flush()
+    }
   }
 
   summarize(): void {

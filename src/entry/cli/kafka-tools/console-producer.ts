@@ -1,8 +1,9 @@
+import { BATCH_BYTES } from '../../../tools/client/batch-sender.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { guardInternalTopics } from '../../../tools/client/internal-topics.ts'
 import { awaitTopic } from '../../../tools/client/missing-topic.ts'
 import { ACKS, ACKS_BY_NAME, CODECS } from '../../../tools/client/produce.ts'
-import { BATCH_BYTES, RecordProducer } from '../../../tools/client/record-producer.ts'
+import { RecordProducer } from '../../../tools/client/record-producer.ts'
 import { CommandError } from '../common/command-error.ts'
 import { linesOf } from '../produce/lines.ts'
 import { withPauses } from '../produce/produce-input.ts'
@@ -104,6 +105,14 @@ async function produce(
   const read = lineReader(propertiesOf(line, 'reader-config', 'reader-property'))
   const producer = new RecordProducer(client, { ...options, isSticky: true, onUnconfirmed: printError })
   const isTyped = process.stdin.isTTY && process.stdout.isTTY
+  const isSync = line.has('sync')
+  let isBusy = false
+  // Like a Java producer, wait for the topic, and create it again if it has been deleted while the input paused.
+  const ensureTopic = async (): Promise<void> => {
+    const topic = await awaitTopic(client, name, { patienceMs, create: true })
+    if (topic === undefined) throw new CommandError(`Topic ${name} not present in metadata after ${patienceMs} ms.`)
+    if (producer.partitionCount(name) !== topic.partitions.length) await producer.open(name)
+  }
   const prompt = () => isTyped && process.stdout.write('>')
   try {
     prompt()
@@ -112,14 +121,14 @@ async function produce(
       isTyped ? 0 : (line.integer('timeout') ?? LINGER_MS),
     )) {
       if (lines === undefined) await producer.flush()
+      isBusy &&= lines !== undefined
       if (!lines?.length) continue
-      // Like a Java producer, wait for the topic, and create it again if it has been deleted since the last lines.
-      const topic = await awaitTopic(client, name, { patienceMs, create: true })
-      if (topic === undefined) throw new CommandError(`Topic ${name} not present in metadata after ${patienceMs} ms.`)
-      if (producer.partitionCount(name) !== topic.partitions.length) await producer.open(name)
+      if (!isBusy) await ensureTopic()
+      isBusy = !isSync
       for (const text of lines) {
         producer.add(name, read(text))
-        if (line.has('sync') || producer.heldBytes >= BATCH_BYTES) await producer.flush()
+        if (isSync) await producer.flush()
+        else if (producer.heldBytes >= BATCH_BYTES) await producer.send()
         prompt()
       }
     }

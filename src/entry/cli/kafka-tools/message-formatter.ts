@@ -46,12 +46,11 @@ export function messageFormatter(properties: Properties): RecordFormat {
   const shown = Object.entries(fields).filter(([name]) =>
     isTrue(properties[`print.${name}`] ?? String(name === 'value')),
   )
-  return (record, source) => {
-    const parts = shown.flatMap(([, field], index) => [
-      ...field(record, source),
-      index < shown.length - 1 ? separator : lineEnd,
-    ])
-    return Buffer.concat(parts.map((part) => (typeof part === 'string' ? Buffer.from(part) : part)))
+  return (record, source, output) => {
+    for (const [index, [, field]] of shown.entries()) {
+      for (const part of field(record, source)) output.add(part)
+      output.add(index < shown.length - 1 ? separator : lineEnd)
+    }
   }
 }
 

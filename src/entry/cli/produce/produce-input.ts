@@ -7,10 +7,10 @@ import { unescapedBytes } from '../escapes.ts'
 /** Turns the lines of standard input into records. */
 export interface LineParser {
   /**
-   * Parses one input line, and returns the records that are now ready to be sent. If the line is invalid, throws an
+   * Parses one input line, and adds the records that are now ready to be sent. If the line is invalid, throws an
    * ExpectedError whose message says which line it is.
    */
-  parse(line: Buffer): readonly PlacedRecord[]
+  parse(line: Buffer, records: PlacedRecord[]): void
   /** Called at the end of the input. Returns any records that `parse` has not returned yet. */
   finish(): readonly PlacedRecord[]
 }
@@ -21,11 +21,11 @@ const placeOf = (lineNumber: number): string => `standard input, line ${lineNumb
 export class JsonLines implements LineParser {
   #lineNumber = 0
 
-  parse(line: Buffer): readonly PlacedRecord[] {
+  parse(line: Buffer, records: PlacedRecord[]): void {
     const place = placeOf(++this.#lineNumber)
     if (!isUtf8(line)) throw new CommandError(`${place} is not UTF-8: save it as UTF-8.`)
     const record = parseRecordLine(line.toString(), place)
-    return record === undefined ? [] : [record]
+    if (record !== undefined) records.push(record)
   }
 
   finish(): readonly PlacedRecord[] {
@@ -74,7 +74,7 @@ export class TextLines implements LineParser {
     this.#key = key === undefined ? null : Buffer.from(key)
   }
 
-  parse(line: Buffer): readonly PlacedRecord[] {
+  parse(line: Buffer, records: PlacedRecord[]): void {
     if (++this.#lineNumber === 1) this.#lookAtFirst(line)
     if (this.#lineNumber <= SAMPLED_LINES && !this.#isBinary && line.includes(0)) {
       this.#isBinary = true
@@ -82,13 +82,11 @@ export class TextLines implements LineParser {
     }
     if (this.#options.skipsBlankLines && line.every((byte) => byte === SPACE || byte === TAB)) {
       this.#lastRecord = this.#lineNumber
-      return []
+      return
     }
-    if (line.length === 0) return []
-    const records: PlacedRecord[] = []
+    if (line.length === 0) return
     while (this.#lastRecord < this.#lineNumber - 1) records.push(this.#record(EMPTY))
     records.push(this.#record(line))
-    return records
   }
 
   finish(): readonly PlacedRecord[] {

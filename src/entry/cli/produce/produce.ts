@@ -2,7 +2,7 @@ import type { Argv } from 'yargs'
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { ACKS_BY_NAME, CODECS } from '../../../tools/client/produce.ts'
-import { BATCH_BYTES, RecordProducer } from '../../../tools/client/record-producer.ts'
+import { RecordProducer } from '../../../tools/client/record-producer.ts'
 import { parseTopicPartitions } from '../../../tools/client/topic-partitions.ts'
 import type { PlacedRecord } from '../../../tools/records/record-file.ts'
 import { partitionOf, statedOf } from '../../../tools/records/stated-formats.ts'
@@ -18,11 +18,8 @@ import { RecordEncoder } from './produce-encode.ts'
 import { recordsOfFiles } from './produce-files.ts'
 import { JsonLines, type LineParser, TextLines, withPauses } from './produce-input.ts'
 
-/**
- * Records from text input are buffered, and are sent once the buffer holds this many bytes. The amount is large enough
- * to fill a batch for each of several partitions.
- */
-const HELD_TEXT_BYTES = 16 * BATCH_BYTES
+/** Records from text input are buffered, and are sent once the buffer holds this many bytes. */
+const HELD_TEXT_BYTES = 2 * 1024 * 1024
 /**
  * With --json, a subject or a format, records are buffered up to this many bytes, so that invalid input is found before
  * anything is sent. If input arrives slowly, records are sent sooner (see LINGER_MS).
@@ -167,8 +164,11 @@ async function produceLines(options: ProduceArguments): Promise<void> {
 type Input = AsyncIterable<readonly PlacedRecord[] | undefined>
 
 async function* recordsOfLines(parser: LineParser): Input {
-  for await (const lines of withPauses(linesOf(process.stdin), process.stdin.isTTY ? 0 : LINGER_MS))
-    yield lines?.flatMap((line) => parser.parse(line))
+  for await (const lines of withPauses(linesOf(process.stdin), process.stdin.isTTY ? 0 : LINGER_MS)) {
+    const records: PlacedRecord[] = []
+    for (const line of lines ?? []) parser.parse(line, records)
+    yield lines && records
+  }
   yield parser.finish()
 }
 
@@ -185,14 +185,17 @@ async function produce(client: Client, input: Input, encoder: RecordEncoder, opt
   try {
     for await (const records of input) {
       await add(records ?? [])
-      if (records === undefined || producer.heldBytes >= maxHeldBytes) await producer.flush()
+      if (records === undefined) await producer.flush()
+      else if (producer.heldBytes >= maxHeldBytes) await producer.send()
     }
     await producer.finish()
   } catch (error) {
     // Close standard input, since a pending read would keep the process alive.
     process.stdin.destroy()
     if (!(error instanceof ExpectedError)) throw error
-    throw new CommandError(`${messageOf(error)}\nRecords acknowledged before this error: ${producer.sent}.`, {
+    const messages = new Set([messageOf(error)])
+    await producer.abandon().catch((later: Error) => messages.add(messageOf(later)))
+    throw new CommandError(`${[...messages].join('\n')}\nRecords acknowledged before this error: ${producer.sent}.`, {
       cause: error,
     })
   }
@@ -213,21 +216,28 @@ async function recordRouter(producer: RecordProducer, encoder: RecordEncoder, op
       throw new CommandError(`Topic ${name} has no partition ${target.partition}; it has ${count}.`)
     return count
   }
+  const partitionFor = (record: PlacedRecord, name: string, count: number): number | undefined => {
+    const named = target.partition ?? (options.repartition ? undefined : record.partition)
+    const partition =
+      named ?? (record.key ? partitionOf(statedOf(encoder.formats, name), record.key, count) : undefined)
+    if (partition !== undefined && partition >= count)
+      throw new CommandError(
+        `${record.place}: topic ${name} has no partition ${partition}; it has ${count}. ` +
+          'Add partitions with odradek topics alter, or give --repartition.',
+      )
+    return partition
+  }
   if (target.topic !== undefined) await open(target.topic)
   return async (records: readonly PlacedRecord[]): Promise<void> => {
+    const nowMs = Date.now()
     for (const record of await encoder.encode(records, target.topic)) {
       const name = target.topic ?? record.topic
       if (name === undefined) throw new CommandError(`${record.place} has no "topic": name a topic after produce.`)
       const count = producer.partitionCount(name) ?? (await open(name))
-      const named = target.partition ?? (options.repartition ? undefined : record.partition)
-      const partition =
-        named ?? (record.key ? partitionOf(statedOf(encoder.formats, name), record.key, count) : undefined)
-      if (partition !== undefined && partition >= count)
-        throw new CommandError(
-          `${record.place}: topic ${name} has no partition ${partition}; it has ${count}. ` +
-            'Add partitions with odradek topics alter, or give --repartition.',
-        )
-      producer.add(name, { ...record, partition, headers: [...record.headers, ...headers] })
+      const partition = partitionFor(record, name, count)
+      const { key, value, timestamp = nowMs } = record
+      const all = headers.length === 0 ? record.headers : [...record.headers, ...headers]
+      producer.add(name, { partition, timestamp, key, value, headers: all })
     }
   }
 }
