@@ -30,6 +30,7 @@ const BLOCK_BYTES = [32, 128, 512]
 const PAGE_BYTES = 4096
 
 const PROGRESS_FILE = `${DATA_DIR}/${METADATA_LOG}/quorum-progress`
+const noteOf = (disk: MemoryDisk) => disk.exists(PROGRESS_FILE) && disk.peek(PROGRESS_FILE).toString('latin1')
 
 type Change = (disk: MemoryDisk) => void
 
@@ -79,8 +80,10 @@ export class Damage {
       node,
       changed(node.disk, (disk) => disk.crash(kind)),
     )
+    const note = noteOf(node.disk)
     this.#world.network.loseHost(node.host)
     node.kill(isAllowed ? kind : 'written')
+    if (noteOf(node.disk) !== note) this.#lostNotes.set(node, node.bootCount)
   }
 
   /** Does one random damage. Half of those to files hit segments. */
@@ -250,7 +253,6 @@ export class Damage {
   /** A voter that loses the end of its log, and also its note of that end, looks like one that never got the records. */
   #noteLostTail(node: SimNode, after: MemoryDisk): void {
     const metadata = this.#logs.get(METADATA_LOG)!
-    const noteOf = (disk: MemoryDisk) => disk.exists(PROGRESS_FILE) && disk.peek(PROGRESS_FILE).toString('latin1')
     if (noteOf(after) !== noteOf(node.disk)) this.#lostNotes.set(node, node.bootCount)
     if (this.#lostNotes.get(node) !== node.bootCount) return
     const missing = new Set(this.#copies.missing(metadata, [after]))
