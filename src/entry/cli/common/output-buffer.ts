@@ -3,6 +3,7 @@ import { writeOut } from './standard-output.ts'
 const FULL_BYTES = 64 * 1024
 /** UTF-8 needs at most this many bytes for one unit of a string. */
 const BYTES_PER_UNIT = 3
+const SHORT_UNITS = 24
 
 /** Gathers small pieces of standard output, so that they need neither a Buffer nor a system call each. */
 export class OutputBuffer {
@@ -16,13 +17,25 @@ export class OutputBuffer {
   add(part: Buffer | string): void {
     if (typeof part === 'string') {
       this.#reserve(part.length < FULL_BYTES ? BYTES_PER_UNIT * part.length : Buffer.byteLength(part))
-      this.#length += this.#bytes.write(part, this.#length)
+      if (!this.#addAscii(part)) this.#length += this.#bytes.write(part, this.#length)
       return
     }
     this.#reserve(part.length)
     if (part.length === 1) this.#bytes[this.#length] = part[0]!
     else this.#bytes.set(part, this.#length)
     this.#length += part.length
+  }
+
+  /** A call into Node costs more than a loop over a short text, such as an offset. */
+  #addAscii(text: string): boolean {
+    if (text.length > SHORT_UNITS) return false
+    for (let at = 0; at < text.length; at++) {
+      const unit = text.charCodeAt(at)
+      if (unit > 0x7f) return false
+      this.#bytes[this.#length + at] = unit
+    }
+    this.#length += text.length
+    return true
   }
 
   flush(): Promise<void> {
