@@ -27,7 +27,9 @@ function loadProgram() {
   const bundles = openBundles({ cachePrefix: join(FOLDER, 'program'), isBroker: startsBroker() })
   // Bytecode cannot be stored once the program has changed a flag of V8, which it announces with this event.
   if (hasBytecode) process.once('odradek:v8-flags', storeLater(bundles.storeCaches))
-  bundles.link('main')
+  const args = process.argv.slice(2)
+  const mayBeClient = !/^(start$|-)/.test(args[0] ?? 'start') && !args.includes('--help')
+  if (!mayBeClient || !bundles.link('client').maybeRun(args)) bundles.link('main')
   return bundles
 }
 

@@ -12,7 +12,7 @@ import { LAZY_PACKAGES, lazyFileOf, lazyPackages } from './lazy-packages.js'
 import { licensesOf } from './licenses.js'
 import { copyLockBinaries } from './lock-binaries.js'
 import { writeRunnerEntries } from './runner-entries.js'
-import { splitProgram } from './split-program.js'
+import { clientBundle, splitProgram } from './split-program.js'
 
 const shared = {
   bundle: true,
@@ -44,6 +44,7 @@ async function bundleAll() {
   rmSync('dist/program', { recursive: true, force: true })
   const results = await Promise.all([
     ...(await splitProgram(bundleUrl)).map(bundlePart),
+    bundlePart(clientBundle(bundleUrl)),
     bundlePage(),
     bundleThread('schema', 'dist/src/node/registry/schema-thread-main.js'),
     bundleThread('spare', 'dist/src/base/system/spare-thread-main.js'),

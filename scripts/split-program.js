@@ -7,6 +7,7 @@ import { build } from 'esbuild'
 
 const LIBRARY = 'dist/src/index.js'
 const MAIN = 'dist/src/entry/cli/main.js'
+const CLIENT = 'dist/src/entry/cli/client-main.js'
 /** The fixtures for test runners, which only the files of scripts/runner-entries.js load. */
 const RUNNERS = 'dist/src/entry/runners/runners.js'
 /** The source loads this module with `import()`, but every broker process needs it. */
@@ -124,3 +125,12 @@ export async function splitProgram(prelude) {
     outfile: `dist/program/${bundle}.cjs`,
   }))
 }
+
+/** Returns the esbuild options of the bundle for the frequent commands. It shares no module with the others. */
+export const clientBundle = (prelude) => ({
+  stdin: { contents: lazyEntry([{ path: CLIENT }]), resolveDir: '.' },
+  plugins: [],
+  banner: { js: `module.exports = (function () { 'use strict'; let loaders; ${prelude}` },
+  footer: { js: 'return loaders })' },
+  outfile: 'dist/program/client.cjs',
+})

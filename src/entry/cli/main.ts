@@ -1,10 +1,4 @@
-import { surviveClosedTerminal } from './common/closed-terminal.ts'
-import { reportOutputFailure } from './common/standard-output.ts'
+import { runMain } from './common/run-main.ts'
 import { runProgram } from './run-program.ts'
 
-reportOutputFailure()
-surviveClosedTerminal()
-
-void runProgram(process.argv.slice(2)).then((succeeded) => {
-  if (!succeeded) process.exitCode = 1
-})
+runMain(() => runProgram(process.argv.slice(2)))

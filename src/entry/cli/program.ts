@@ -3,22 +3,19 @@ import { buildVersion } from '../../node/build-version.ts'
 import { checkValues, prepareWords } from './arguments.ts'
 import { readBootstrap } from './common/options.ts'
 import { usageError } from './common/usage-error.ts'
-import { startCommand } from './start.ts'
 
 const NAME = 'odradek'
 
 /**
  * Builds the yargs parser with the commands and their options. Its `parseAsync` method runs the command in `args`, and
  * throws CommandError if the command line is invalid.
- *
- * @param addTools a function that registers all commands other than `start`
  */
 export function createProgram(
   args: readonly string[],
-  addTools?: (program: Argv, args: readonly string[]) => void,
+  addCommands: (program: Argv, args: readonly string[]) => void,
 ): Argv {
-  const program = yargs(prepareWords(args)).scriptName(NAME).usage('$0 <command>').command(startCommand)
-  addTools?.(program, args)
+  const program = yargs(prepareWords(args)).scriptName(NAME).usage('$0 <command>')
+  addCommands(program, args)
   program
     .alias('help', 'h')
     .version(buildVersion())

@@ -25,6 +25,7 @@ import { reassignCommand } from './reassign/reassign.ts'
 import { runCommand } from './run.ts'
 import { schemasCommand } from './schemas.ts'
 import { scrubCommand } from './scrub/command.ts'
+import { startCommand } from './start.ts'
 import { storageCommand } from './storage/storage.ts'
 import { topicsCommand } from './topics/topics.ts'
 import { transactionsCommand } from './transactions/transactions.ts'
@@ -66,7 +67,7 @@ export const toolCommands = (words: readonly string[]): Command[] => [
   imageConfigCommand,
 ]
 
-export function addTools(program: Argv, words: readonly string[]): void {
-  for (const tool of toolCommands(words)) program.command(tool)
+export function addAllCommands(program: Argv, words: readonly string[]): void {
+  for (const command of [startCommand, ...toolCommands(words)]) program.command(command)
   arrangeHelp(program)
 }

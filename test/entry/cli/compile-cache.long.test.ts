@@ -1,6 +1,7 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
+import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { ROOT, run, startBrokerProcess } from '../../node/broker-process.ts'
 import { withoutSignals } from '../../platform.ts'
 
@@ -127,6 +128,14 @@ t.test(
     t.match(await run(args, { command: [process.execPath], cwd }), { code: 0, stderr: /ready in/ })
   },
 )
+
+t.test('a command that only talks to a cluster runs without the bundles of the broker', async (t) => {
+  const { cwd, folder } = copyOfProgram(t)
+  for (const bundle of ['broker.cjs', 'features.cjs', 'commands.cjs']) rmSync(join(folder, bundle))
+  await using broker = await startBroker({ topics: { orders: 1 } })
+  const args = ['bin/odradek.js', 'topics', 'list', '-b', broker.bootstrapServers]
+  t.match(await run(args, { command: [process.execPath], cwd }), { code: 0, stdout: 'orders\n' })
+})
 
 t.test('the second run of a command uses bytecode for all four bundles', async (t) => {
   const { cwd } = copyOfProgram(t)

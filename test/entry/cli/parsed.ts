@@ -1,6 +1,6 @@
 import { prepareWords } from '../../../src/entry/cli/arguments.ts'
 import { createProgram } from '../../../src/entry/cli/program.ts'
-import { addTools } from '../../../src/entry/cli/tools.ts'
+import { addAllCommands } from '../../../src/entry/cli/tools.ts'
 
 /**
  * This error is thrown on purpose once a command line has been parsed successfully. It keeps the command from running.
@@ -16,7 +16,7 @@ class Accepted extends Error {
 /** Returns the arguments that yargs parses from a command line, without running the command. */
 export async function parsed(line: readonly string[]): Promise<Readonly<Record<string, unknown>>> {
   try {
-    await createProgram(line, addTools)
+    await createProgram(line, addAllCommands)
       .middleware((args) => {
         throw new Accepted({ ...args })
       })
@@ -29,7 +29,7 @@ export async function parsed(line: readonly string[]): Promise<Readonly<Record<s
 }
 
 /** Returns the output of `--help`, with each option on a single line. */
-export const printed = (line: readonly string[], addCommands = addTools): Promise<string> =>
+export const printed = (line: readonly string[], addCommands = addAllCommands): Promise<string> =>
   new Promise((resolve, reject) => {
     void createProgram(line, addCommands)
       .exitProcess(false)

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { createProgram } from '../../../../src/entry/cli/program.ts'
-import { addTools } from '../../../../src/entry/cli/tools.ts'
+import { addAllCommands } from '../../../../src/entry/cli/tools.ts'
 
 /**
  * Parses an invalid command line and returns its usage error. If the line is accepted by mistake, the command can do no
@@ -10,7 +10,7 @@ const refusal = async (line: string): Promise<string[]> => {
   try {
     await createProgram(
       line.split(' ').filter((word) => word !== ''),
-      addTools,
+      addAllCommands,
     )
       .middleware((args) => {
         args.bootstrapServer = { servers: 'none', security: {}, timeoutMs: undefined }
