@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
+import { startCommand } from '../../../src/entry/cli/start.ts'
 import { toolCommands } from '../../../src/entry/cli/tools.ts'
 import { releasedLines } from '../../released/releases.ts'
 import { parsed, printed } from './parsed.ts'
@@ -50,7 +51,7 @@ async function helpOf(command: string): Promise<Help> {
 async function readHelp(command: string): Promise<Help> {
   // Only the help of yargs itself has the types of the options.
   const text = await printed([...command.split(' '), '--help'], (program, words) => {
-    for (const tool of toolCommands(words)) program.command(tool)
+    for (const tool of [startCommand, ...toolCommands(words)]) program.command(tool)
   })
   const subcommand = new RegExp(`^Commands:\\n +odradek ${command} ([a-z-]+)`, 'm').exec(text)?.[1]
   const options = [...text.matchAll(/^ +(--?[\w-]+(?:, +--?[\w-]+)*)(.*)$/gm)].map(([, flags, rest]) => ({
