@@ -1,8 +1,9 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { type Client, check } from './client.ts'
+import { type Client, type Coordinator, check } from './client.ts'
 import { offsetsOfGroup } from './group-offsets.ts'
+import type { GroupInfo } from './group-types.ts'
 import { describeGroup } from './groups.ts'
-import { OFFSET_OF, tryOffsetsAt } from './offsets.ts'
+import { type FoundOffset, OFFSET_OF, tryOffsetsAt } from './offsets.ts'
 import { byTopicAndPartition, ledPartitions, partitionKey } from './topic-partitions.ts'
 
 interface GroupRow {
@@ -25,23 +26,54 @@ export interface DescribedGroup {
   readonly partitions: readonly GroupRow[]
 }
 
+export interface FoundGroup extends Coordinator {
+  readonly group: GroupInfo
+}
+
+/** The requests for this many groups are in flight together, so that they share their round trips. */
+const GROUPS_AT_ONCE = 250
+
+async function forAll<Item, Result>(items: readonly Item[], ask: (item: Item) => Promise<Result>): Promise<Result[]> {
+  const results: Result[] = []
+  while (results.length < items.length)
+    results.push(...(await Promise.all(items.slice(results.length, results.length + GROUPS_AT_ONCE).map(ask))))
+  return results
+}
+
+/** Asks the coordinators about groups of any type. A group that does not exist has the state Dead. */
+export const findGroups = (client: Client, groupIds: readonly string[]): Promise<FoundGroup[]> =>
+  forAll(groupIds, async (groupId) => {
+    const coordinator = await client.findCoordinator('group', groupId)
+    return { ...coordinator, group: await describeGroup(coordinator.connection, groupId) }
+  })
+
+type Committed = Awaited<ReturnType<typeof offsetsOfGroup>>
+
 /**
- * Describes a group as a table. Each partition has a row with its offsets and its owner. A member without partitions
+ * Describes each group as a table. Each partition has a row with its offsets and its owner. A member without partitions
  * gets a row with no offsets. In a share group a partition can have several owners: each gets a row, but the offsets
  * are shown only once.
  */
-export async function describedGroup(client: Client, group: string): Promise<DescribedGroup> {
-  const coordinator = await client.coordinator(group)
-  const { state, members, type } = await describeGroup(coordinator, group)
-  const committed = await offsetsOfGroup(coordinator, { groupId: group, type })
+export async function describedGroups(client: Client, found: readonly FoundGroup[]): Promise<DescribedGroup[]> {
+  const committed = await forAll(found, ({ connection, group }) => offsetsOfGroup(connection, group))
+  const assigned = found.flatMap(({ group }) => group.members.flatMap(({ partitions }) => partitions))
+  const shown = new Set([...committed.flat(), ...assigned].map(partitionKey))
+  const led = ledPartitions(await client.topics(null)).filter((partition) => shown.has(partitionKey(partition)))
+  const { found: ends } = await tryOffsetsAt(client, led, OFFSET_OF.LATEST)
+  return found.map(({ group }, at) => tableOf(group, committed[at]!, ends))
+}
+
+function tableOf(
+  { groupId: group, state, members, type }: GroupInfo,
+  committed: Committed,
+  ends: ReadonlyMap<string, FoundOffset>,
+): DescribedGroup {
   const shareLags = type === 'share' && new Map(committed.map((one) => [partitionKey(one), one.lag]))
   if (state === 'Dead' && committed.length === 0) check(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${group}`)
   const assigned = members.flatMap((member) => member.partitions.map((partition) => ({ ...partition, member })))
   const owners = new Map(assigned.map((one) => [partitionKey(one), one.member]))
   const offsets = new Map(committed.map((one) => [partitionKey(one), one.offset]))
   const shown = new Map([...committed, ...assigned].map((one) => [partitionKey(one), one]))
-  const led = ledPartitions(await client.topics(null)).filter((partition) => shown.has(partitionKey(partition)))
-  const { found: ends } = await tryOffsetsAt(client, led, OFFSET_OF.LATEST)
   const rows = [...shown.values()].sort(byTopicAndPartition).map((one): GroupRow => {
     const key = partitionKey(one)
     const currentOffset = offsets.get(key) ?? null

@@ -1,10 +1,14 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { ExpectedError } from '../../../protocol/expected-error.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import { type Client, type Connection, check } from './client.ts'
-import { fetchPartitions } from './fetch.ts'
+import { type FetchedPartition, fetchPartitions } from './fetch.ts'
 import { ISOLATION, type IsolationLevel } from './offsets.ts'
 import { type LedPartition, leaderOf, partitionKey, positionText, type TopicPartition } from './topic-partitions.ts'
+
+/** Most partitions of a peek are small, so one may take several times its share of the response. */
+const PEEK_SHARES = 4
 
 export interface ReadBatch {
   readonly batch: BatchView
@@ -42,9 +46,35 @@ export async function readBatches(
     const { batches } = await fetch(ISOLATION.READ_UNCOMMITTED)
     return batches.map(({ batch }): ReadBatch => ({ batch, transaction: 'unstable' }))
   }
-  return stable.batches.map(({ batch, isAborted }): ReadBatch => {
+  return stableBatches(stable)
+}
+
+const stableBatches = ({ batches }: FetchedPartition): ReadBatch[] =>
+  batches.map(({ batch, isAborted }) => {
     return { batch, transaction: isAborted ? 'aborted' : batch.isTransactional ? 'committed' : null }
   })
+
+/**
+ * Reads the first stable batches of many partitions of one leader in one request, by `partitionKey`. A partition gets
+ * none if they do not fit, or if it fails; `readBatches` then has the answer.
+ */
+export async function peekBatches(
+  client: Client,
+  positions: readonly (LedPartition & { readonly offset: number })[],
+  maxBytes: number,
+): Promise<Map<string, ReadBatch[]>> {
+  const limits = { maxBytes, partitionMaxBytes: Math.ceil((PEEK_SHARES * maxBytes) / positions.length) }
+  try {
+    const leader = await leaderOf(client, positions[0]!)
+    const { partitions } = await fetchPartitions(leader, positions, {
+      isolationLevel: ISOLATION.READ_COMMITTED,
+      ...limits,
+    })
+    return new Map(partitions.map((answer) => [partitionKey(answer), stableBatches(answer)]))
+  } catch (error) {
+    if (!(error instanceof ExpectedError)) throw error
+    return new Map()
+  }
 }
 
 export interface CommittedBatches extends TopicPartition {

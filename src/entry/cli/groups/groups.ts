@@ -1,5 +1,5 @@
 import { printable } from '../../../base/words.ts'
-import { type DescribedGroup, describedGroup } from '../../../tools/client/group-lag.ts'
+import { type DescribedGroup, describedGroups, findGroups } from '../../../tools/client/group-lag.ts'
 import { deleteGroups, listGroups } from '../../../tools/client/groups.ts'
 import { checkAll } from '../../../tools/client/outcomes.ts'
 import {
@@ -29,8 +29,7 @@ async function list({ bootstrapServer, json }: JsonArguments): Promise<void> {
 
 async function describe({ bootstrapServer, groups, json }: ArgumentsOf<typeof describeOptions>): Promise<void> {
   await withClient(bootstrapServer, async (client) => {
-    const described = []
-    for (const group of groups) described.push(await describedGroup(client, group))
+    const described = await describedGroups(client, await findGroups(client, groups))
     process.stdout.write(json ? jsonLine(described) : described.map(groupText).join(''))
   })
 }

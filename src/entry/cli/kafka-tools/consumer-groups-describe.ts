@@ -1,8 +1,7 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { type Client, check } from '../../../tools/client/client.ts'
-import { describedGroup } from '../../../tools/client/group-lag.ts'
+import { type DescribedGroup, describedGroups, findGroups } from '../../../tools/client/group-lag.ts'
 import type { GroupInfo } from '../../../tools/client/group-types.ts'
-import { describeGroup } from '../../../tools/client/groups.ts'
 import type { CommandLine } from './command-line.ts'
 import { columns, widest } from './java.ts'
 import { print, printError } from './tool.ts'
@@ -15,19 +14,16 @@ type Row = readonly (string | number)[]
 
 /** Implements `kafka-consumer-groups --describe`: prints the description of each group. */
 export async function describe(client: Client, line: CommandLine, groupIds: readonly string[]): Promise<void> {
-  const groups = []
-  for (const groupId of groupIds.toSorted()) {
-    const { nodeId, connection } = await client.findCoordinator('group', groupId)
-    const group = await describeGroup(connection, groupId)
-    if (group.state === 'Dead') check(ErrorCode.GROUP_ID_NOT_FOUND, group.about, `Group ${groupId} not found.`)
-    groups.push({ group, nodeId })
-  }
-  for (const { group, nodeId } of groups) {
+  const groups = await findGroups(client, groupIds.toSorted())
+  for (const { group } of groups)
+    if (group.state === 'Dead') check(ErrorCode.GROUP_ID_NOT_FOUND, group.about, `Group ${group.groupId} not found.`)
+  const tables = line.has('members') || line.has('state') ? [] : await describedGroups(client, groups)
+  for (const [at, { group, nodeId }] of groups.entries()) {
     if (group.state === 'Empty') printError(`\nConsumer group '${group.groupId}' has no active members.`)
     else if (group.state !== 'Stable') printError(`\nWarning: Consumer group '${group.groupId}' is rebalancing.`)
     if (line.has('members')) printMembers(group)
     else if (line.has('state')) printState(client, group, nodeId)
-    else await printOffsets(client, group)
+    else printOffsets(group, tables[at]!)
   }
 }
 
@@ -38,13 +34,13 @@ function printTable(header: Readonly<Record<string, number>>, rows: readonly Row
   print('', [Object.keys(header), ...rows].map(columns(widths)).join('\n'))
 }
 
-async function printOffsets(client: Client, { groupId, members }: GroupInfo): Promise<void> {
+function printOffsets({ groupId, members }: GroupInfo, { partitions }: DescribedGroup): void {
   // The rows are grouped by member, starting with the member that has the most partitions. Rows of unassigned
   // partitions come last.
   const busiest = members.toSorted((one, other) => other.partitions.length - one.partitions.length)
   const ranks = new Map<string | null, number>(busiest.map(({ memberId }, index) => [memberId, index]))
   const rankOf = ({ consumerId }: { consumerId: string | null }) => ranks.get(consumerId) ?? ranks.size
-  const rows = (await describedGroup(client, groupId)).partitions
+  const rows = partitions
     .filter(({ topic }) => topic !== null)
     .sort((one, other) => rankOf(one) - rankOf(other))
     .map(({ topic, partition, currentOffset, logEndOffset, lag, consumerId, host, clientId }) =>

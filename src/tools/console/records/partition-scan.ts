@@ -5,7 +5,7 @@ import { HttpError } from '../../../http/routes.ts'
 import type { Client } from '../../client/client.ts'
 import { ClientError } from '../../client/client-error.ts'
 import { OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
-import { type ReadBatch, readBatches } from '../../client/read-batches.ts'
+import { peekBatches, type ReadBatch, readBatches } from '../../client/read-batches.ts'
 import { type LedPartition, partitionKey } from '../../client/topic-partitions.ts'
 import type { Serdes } from '../../records/serdes.ts'
 import type { ShownRecord } from '../answers.ts'
@@ -68,6 +68,7 @@ export class PartitionScan {
   #window: number
   /** The offsets of records that the filter could not test, each with the reason. */
   readonly #undecoded = new Map<number, string>()
+  #peek: { readonly offset: number; readonly batches: Promise<ReadBatch[] | undefined> } | undefined
 
   constructor(from: LedPartition, low: number, high: number, options: ScanOptions) {
     this.from = from
@@ -163,8 +164,24 @@ export class PartitionScan {
     return this.#search(batches.reverse(), start)
   }
 
-  #read(offset: number): Promise<ReadBatch[]> {
-    return readBatches(this.#options.client, this.from, offset, this.#options.fetchBytes)
+  async #read(offset: number): Promise<ReadBatch[]> {
+    const peek = this.#peek
+    this.#peek = undefined
+    const peeked = peek?.offset === offset ? await peek.batches : undefined
+    return peeked?.length ? peeked : readBatches(this.#options.client, this.from, offset, this.#options.fetchBytes)
+  }
+
+  /** Reads ahead for the first steps of scans that have the same leader, in one request. */
+  static peek(scans: readonly PartitionScan[]): void {
+    const { client, fetchBytes, isBackward } = scans[0]!.#options
+    const positions = scans.map((scan) => {
+      return { ...scan.from, offset: isBackward ? Math.max(scan.low, scan.high - scan.#window) : scan.low }
+    })
+    const answers = peekBatches(client, positions, fetchBytes)
+    for (const [at, position] of positions.entries()) {
+      const batches = answers.then((all) => all.get(partitionKey(position)))
+      scans[at]!.#peek = { offset: position.offset, batches }
+    }
   }
 
   /**

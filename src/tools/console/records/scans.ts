@@ -1,6 +1,7 @@
+import { groupBy } from '../../../base/group-by.ts'
 import type { Client } from '../../client/client.ts'
 import type { Page } from './page.ts'
-import type { PartitionScan } from './partition-scan.ts'
+import { PartitionScan } from './partition-scan.ts'
 
 /**
  * How many partitions a search reads at once, and how many bytes each Fetch asks for. If the broker runs in this
@@ -9,6 +10,11 @@ import type { PartitionScan } from './partition-scan.ts'
  */
 export const readingOf = (client: Client) =>
   client.isBesideBroker ? { readers: 1, fetchBytes: 128 * 1024 } : { readers: 8, fetchBytes: 1024 * 1024 }
+
+/** The first steps of this many scans share a Fetch for each leader. */
+const SCANS_PER_PEEK = 200
+/** With fewer scans, a larger first read saves more. */
+const LEAST_SCANS_TO_PEEK = 16
 
 interface Turns {
   readonly readers: number
@@ -22,9 +28,11 @@ interface Turns {
 export async function runScans(scans: readonly PartitionScan[], page: Page, turns: Turns): Promise<PartitionScan[]> {
   const waiting = scans.filter(({ remaining }) => remaining > 0)
   let isOver = false
+  const unread = waiting.length < LEAST_SCANS_TO_PEEK ? [] : [...waiting]
   const read = async () => {
     while (waiting.length > 0 && !isOver) {
       const scan = waiting.shift()!
+      if (scan === unread[0]) peekAt(unread.splice(0, SCANS_PER_PEEK).filter((one) => !page.isClosedTo(one)))
       if (page.isClosedTo(scan)) continue
       try {
         page.add(scan, await scan.step())
@@ -37,4 +45,8 @@ export async function runScans(scans: readonly PartitionScan[], page: Page, turn
   }
   await Promise.all(Array.from({ length: turns.readers }, read))
   return waiting
+}
+
+function peekAt(scans: readonly PartitionScan[]): void {
+  for (const ofLeader of groupBy(scans, ({ from }) => from.leaderId).values()) PartitionScan.peek(ofLeader)
 }

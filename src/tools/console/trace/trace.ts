@@ -25,6 +25,7 @@ import { serdesOf } from '../serdes.ts'
 import { fatesOf } from './fates.ts'
 
 const DEFAULT_LIMIT = 100
+const PROGRESS_MS = 100
 const MAX_PROBLEMS = 10
 
 interface Place {
@@ -129,12 +130,17 @@ async function searchAll(client: Client, reader: BatchReader, criteria: Criteria
   const scans = ranges.map(({ led, start, end }) => new PartitionScan(led, start, end, scanOptions))
   const left = () => scans.reduce((all, { remaining }) => all + remaining, 0)
   const total = left()
+  let countedMs = Number.NEGATIVE_INFINITY
   const page = new Page(limit, true)
   const failed = new Set<PartitionScan>()
   const waiting = await runScans(scans, page, {
     readers,
     isOver() {
-      onProgress?.(total - left(), total)
+      // Counting takes as long as there are partitions, and each of them has at least one step.
+      if (clock.monotonicMs() - countedMs >= PROGRESS_MS) {
+        countedMs = clock.monotonicMs()
+        onProgress?.(total - left(), total)
+      }
       // A filter's budget is that of one request to the console. Here `maxMs` is the limit.
       if (scanOptions.filter.isSpent) scanOptions.filter = newFilter()
       return signal?.aborted === true || clock.monotonicMs() >= deadlineMs
