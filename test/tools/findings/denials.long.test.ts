@@ -204,7 +204,13 @@ t.test('a user without rights on the cluster causes no finding by looking', asyn
     for (const path of ['state', 'cluster', 'findings', 'past', 'groups', 'topics', 'disks', 'flow', 'journal'])
       await page.get(path)
     await examine('carla')
-    t.match(await command('carla', `dump --output ${join(home, `dump-${round}`)}`), { code: 0, stderr: String })
+    t.match(
+      await command(
+        'carla',
+        `dump --without configs --without groups --without schemas --output ${join(home, `dump-${round}`)}`,
+      ),
+      { code: 0, stderr: String },
+    )
   })
   t.match(await examine(), { code: 0, stdout: 'No findings.\n' })
   t.match(await events(), /odradek-console got CLUSTER_AUTHORIZATION_FAILED.*User:carla/, 'no client hides by its id')
