@@ -151,6 +151,35 @@ t.test('no reader passes a loss or gets an aborted record, until the printed com
   t.ok(commands > 0 && commands < RUNS, `${commands} of ${RUNS} directories have needed the command`)
 })
 
+t.test('a transaction whose marker is lost ends as it has ended before', async (t) => {
+  const dir = join(home, 'markers')
+  const segments = filesIn(copies.stopped).filter((name) => /^orders.*\.log$/.test(name))
+  const markers = segments.flatMap((name) =>
+    [...batches(readFileSync(join(copies.stopped, name)))]
+      .filter(({ isControl }) => isControl)
+      .map((batch) => ({ name, batch })),
+  )
+  t.equal(markers.length, 6)
+  for (const [at, { name, batch }] of markers.entries()) {
+    rmSync(dir, { recursive: true, force: true })
+    cpSync(copies.stopped, dir, { recursive: true })
+    const bytes = readFileSync(join(dir, name))
+    bytes[batch.end - 3]! ^= 1
+    writeFileSync(join(dir, name), bytes)
+    let broker = await start(dir)
+    t.teardown(() => broker.stop())
+    t.equal(await read(broker), undefined)
+    await until(() => existsSync(join(dir, 'orders-0', 'unanswered-replicas')))
+    const command = (await printedCommand(broker))!
+    if (at % 3 > 0) await broker.stop()
+    if (at % 3 === 2) broker = await start(dir)
+    t.match(await runCommand(command), { code: 0 })
+    if (at % 3 === 1) broker = await start(dir)
+    t.strictSame(await read(broker), COMMITTED, `the marker at offset ${batch.baseOffset}`)
+    await broker.stop()
+  }
+})
+
 for (const isRunning of [true, false]) {
   t.test(
     `the log prints one command for all lost records, which works ${isRunning ? 'beside' : 'after'} the broker`,

@@ -1,50 +1,97 @@
 import type { Offsets } from '../../../../protocol/offsets.ts'
-import { NO_LEADER_EPOCH } from '../../../../protocol/records/batch.ts'
+import { BatchView, NO_LEADER_EPOCH } from '../../../../protocol/records/batch.ts'
 import { buildMarker } from '../../../../protocol/records/control.ts'
 import type { Log } from '../../log.ts'
 import { filler, type Piece } from '../../state/damage/copies.ts'
 import { isAmong } from '../../state/damage/log-damage.ts'
+import type { ProducerEntry } from '../../state/producers/producer-entry.ts'
+
+type Marker = Parameters<typeof buildMarker>[0]
 
 /**
  * Gives up the records in the known damage of a log, or in the part that `accepted` names. Empty batches take their
  * place, which other replicas can copy. Returns the ranges that were given up.
+ * @param markers stand in for lost ones, by offset
  */
-export async function acceptLoss(log: Log, accepted: readonly Offsets[] = log.damage.ranges): Promise<Offsets[]> {
+export async function acceptLoss(
+  log: Log,
+  accepted: readonly Offsets[] = log.damage.ranges,
+  markers: ReadonlyMap<number, Marker> = new Map(),
+): Promise<Offsets[]> {
   log.repair.acceptCompactedGaps()
   const ranges = log.damage.ranges.filter((range) => isAmong(range, accepted))
   const read = async (offset: number, end: number): Promise<Piece> => {
     if (!isAmong({ start: offset, end }, ranges)) return { batches: [], next: end, isMissing: true }
     const { entries } = log.epochs
+    const leaderEpoch = log.epochs.epochAt(offset) ?? entries[0]?.epoch ?? NO_LEADER_EPOCH
+    const marker = markers.get(offset)
+    if (marker !== undefined) {
+      const batch = BatchView.at(buildMarker({ ...marker, baseOffset: offset, leaderEpoch }))
+      return { batches: [batch], next: offset + 1, isGivenUp: true }
+    }
     const next = Math.min(end, entries.find(({ startOffset }) => startOffset > offset)?.startOffset ?? end)
-    const epoch = log.epochs.epochAt(offset) ?? entries[0]?.epoch ?? NO_LEADER_EPOCH
-    return { batches: [filler(offset, next, epoch)], next }
+    return { batches: [filler(offset, next, leaderEpoch)], next }
   }
   return log.repair.run({ read }, ranges)
 }
 
 /**
- * Accepts a loss in a log without other replicas. It also aborts the transactions whose marker may have been lost, at
- * which read_committed consumers would wait for good.
+ * Accepts a loss in a log without other replicas. It writes lost transaction markers anew as far as the transaction
+ * indexes tell the outcome. It aborts the transactions that stay open, at which read_committed consumers would wait for good.
  */
 export async function acceptLossAlone(log: Log, accepted: readonly Offsets[], nowMs: number): Promise<Offsets[]> {
-  const mayLackMarkers = log.producers.isPartial
-  const lost = await acceptLoss(log, accepted)
-  if (!mayLackMarkers || log.damage.ranges.length > 0) return lost
-  const lostTo = lost.at(-1)?.end ?? 0
-  for (const { producerId, epoch, coordinatorEpoch, txnFirstOffset, lastOffset } of [
-    ...log.producers.producers.values(),
-  ]) {
-    if (txnFirstOffset === undefined || lastOffset >= lostTo) continue
-    const marker = buildMarker({
-      producerId,
-      producerEpoch: epoch,
-      coordinatorEpoch,
-      isCommit: false,
-      timestamp: nowMs,
-    })
-    log.appendAsLeader(marker, { leaderEpoch: Math.max(0, log.latestEpoch), origin: 'coordinator', nowMs })
+  const markers = new Map<number, Marker>()
+  const ended = new Set<number | undefined>()
+  for (const { start, end } of log.damage.ranges.filter((range) => isAmong(range, accepted))) {
+    const open = (await log.repair.openTransactionsAt(start)).filter((entry) => !ended.has(entry.txnFirstOffset))
+    const known = open.flatMap((entry) => endOf(log, entry, end) ?? [])
+    // Some that have committed may still have their marker.
+    known.sort((one, other) => Number(one.isCommit) - Number(other.isCommit))
+    for (const [at, { entry, isCommit }] of known.slice(0, end - start).entries()) {
+      markers.set(start + at, markerOf(entry, isCommit, nowMs))
+      ended.add(entry.txnFirstOffset)
+    }
+  }
+  const running = new Set(
+    log.producers.isPartial ? [] : log.producers.openTransactions.map(({ txnFirstOffset }) => txnFirstOffset),
+  )
+  const lost = await acceptLoss(log, accepted, markers)
+  if (log.damage.ranges.length > 0) return lost
+  for (const entry of log.producers.openTransactions) {
+    if (running.has(entry.txnFirstOffset) || entry.lastOffset >= (lost.at(-1)?.end ?? 0)) continue
+    const options = { leaderEpoch: Math.max(0, log.latestEpoch), origin: 'coordinator', nowMs } as const
+    log.appendAsLeader(buildMarker(markerOf(entry, false, nowMs)), options)
   }
   await log.write()
   await log.flush()
   return lost
+}
+
+const markerOf = (
+  { producerId, epoch, coordinatorEpoch }: ProducerEntry,
+  isCommit: boolean,
+  timestamp: number,
+): Marker => ({
+  producerId,
+  producerEpoch: epoch,
+  coordinatorEpoch,
+  isCommit,
+  timestamp,
+})
+
+/** Says how a transaction has ended. Returns undefined if it is open, or was aborted from `lostTo` on. */
+function endOf(
+  log: Log,
+  entry: ProducerEntry,
+  lostTo: number,
+): { entry: ProducerEntry; isCommit: boolean } | undefined {
+  const { producerId, txnFirstOffset: first = 0 } = entry
+  if (log.producers.openTransactions.some(({ txnFirstOffset }) => txnFirstOffset === first)) return undefined
+  for (const segment of log.segments)
+    for (const aborted of log.aborts.from(segment, first)) {
+      if (aborted.producerId === producerId && aborted.firstOffset <= first)
+        return aborted.lastOffset < lostTo ? { entry, isCommit: false } : undefined
+      if (aborted.lastStableOffset > first) return { entry, isCommit: true }
+    }
+  return { entry, isCommit: true }
 }

@@ -4,6 +4,7 @@ import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { DiskError } from '../../../base/disk.ts'
 import { takeMark } from '../../changes.ts'
 import type { Reading } from '../../files/disk-reader.ts'
+import { reads } from '../../files/disk-work.ts'
 import type { Stretch } from '../../segment/scan-segment.ts'
 import type { Segment } from '../../segment/segment.ts'
 import { SuspectedDamage } from '../../segment/suspected-damage.ts'
@@ -12,6 +13,8 @@ import type { AbortChecks } from '../../state/damage/abort-checks.ts'
 import type { CopySource } from '../../state/damage/copies.ts'
 import { type DamagedRange, unreadable } from '../../state/damage/log-damage.ts'
 import type { Job } from '../../state/job-slot.ts'
+import type { ProducerEntry } from '../../state/producers/producer-entry.ts'
+import { replayProducers, scratchProducers } from '../../state/replay.ts'
 import type { LogReader } from '../read/log-reader.ts'
 import type { ScrubPace } from '../scrub/pace.ts'
 import { type Flaw, SegmentScrub } from '../scrub/segment-scrub.ts'
@@ -118,6 +121,20 @@ export class Repair {
     log.logEndOffset = end
     log.writtenEndOffset = end
     return true
+  }
+
+  /** Returns the producers that had an open transaction at `offset`, as they were then. */
+  async openTransactionsAt(offset: number): Promise<ProducerEntry[]> {
+    const { log } = this.#parts
+    const replayed = scratchProducers(log, log.producers)
+    try {
+      await log.inSlices(
+        reads(log.environment.files, replayProducers(log, replayed, log.logStartOffset, offset, log.logEndOffset)),
+      )
+      return replayed.openTransactions.map((entry) => entry.copy())
+    } finally {
+      replayed.release()
+    }
   }
 
   scrub(segment: Segment, pace: ScrubPace, aborts: AbortChecks): Promise<Flaw | undefined> {

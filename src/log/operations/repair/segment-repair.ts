@@ -62,6 +62,8 @@ export class SegmentRepair {
   /** No segment begins inside lost offsets, where it would hide the records of a file that comes back. */
   #endsInFiller = false
   #hasReferenceGaps = false
+  /** The first offset that this repair gives up. */
+  #firstLost: number | undefined
 
   constructor(parts: RepairParts, old: Segment, source: CopySource, job: Job) {
     const { environment, dir } = parts.log
@@ -148,10 +150,7 @@ export class SegmentRepair {
       const piece = await (stretch ? this.#source.read(offset, stretch.end) : this.#readIntact(offset, end))
       this.#ensureUnchanged()
       assert(piece.next > offset && piece.next <= end, `a copy of ${offset} to ${end} ends at ${piece.next}`)
-      if (stretch && (piece.isMissing || piece.batches.some(isFiller) || stretch.disowned === 'records'))
-        this.#unreplaced.add(stretch)
-      if (stretch)
-        for (const filler of piece.batches.filter(isFiller)) await this.#inSlices(forgetLostBatches(this.#log, filler))
+      if (stretch) await this.#noteLosses(stretch, piece)
       const { sizeBytes } = target
       this.#write(piece)
       giveBack(this.#lent.splice(0))
@@ -160,6 +159,13 @@ export class SegmentRepair {
       offset = piece.next
     }
     return true
+  }
+
+  async #noteLosses(stretch: Stretch, { batches, isMissing, isGivenUp }: Piece): Promise<void> {
+    const lost = isGivenUp ? batches : batches.filter(isFiller)
+    if (isMissing || lost.length > 0 || stretch.disowned === 'records') this.#unreplaced.add(stretch)
+    for (const batch of lost) await this.#inSlices(forgetLostBatches(this.#log, batch))
+    this.#firstLost ??= lost[0]?.baseOffset
   }
 
   async #readIntact(offset: number, segmentEnd: number): Promise<Piece> {
@@ -212,8 +218,12 @@ export class SegmentRepair {
     }
     yield* replayProducers(log, producers, log.logStartOffset, target.baseOffset)
     let count = 0
-    const visit = ({ partitionLeaderEpoch: epoch, baseOffset, nextOffset }: BatchView): void => {
+    let mayHaveLostMarker = false
+    const visit = (batch: BatchView): void => {
+      const { partitionLeaderEpoch: epoch, baseOffset, nextOffset } = batch
       count++
+      mayHaveLostMarker ||=
+        baseOffset >= (this.#firstLost ?? end) && isFiller(batch) && producers.openTransactions.length > 0
       const isNew = epoch > (log.epochs.epochAt(baseOffset) ?? -1) && baseOffset >= log.logStartOffset
       if (isNew) log.epochs.correct(epoch, baseOffset, nextOffset)
     }
@@ -225,6 +235,11 @@ export class SegmentRepair {
     if (!isWhole) {
       target.damage.dropLast()
       producers.isPartial = isPartial || target.damage.hasOffsets
+    }
+    if (mayHaveLostMarker) {
+      // Later snapshots know a marker that the log lacks, so this replica would list other aborts than one that copies it.
+      log.producers.snapshots.removeWhere((offset) => offset > this.#firstLost!)
+      log.producers.isPartial = true
     }
     if (!isWhole || !this.#old.damage.hasOffsets) return new Map()
     producers.advanceTo(end)

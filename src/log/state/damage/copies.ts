@@ -7,6 +7,8 @@ export interface Piece {
   readonly batches: readonly BatchView[]
   readonly next: number
   readonly isMissing?: boolean
+  /** True if all its offsets are given up, also those that have a new transaction marker in place of a filler. */
+  readonly isGivenUp?: boolean
 }
 
 /** Supplies a repair with verified batches. A piece begins at `offset`, and ends above it and at most at `end`. */

@@ -5,6 +5,7 @@ import { SALVAGED_SUFFIX } from '../../file-names.ts'
 import { copyRange } from '../../files/copy-range.ts'
 import type { FilesReading } from '../../files/disk-reader.ts'
 import { runAtOnce } from '../../files/disk-work.ts'
+import type { AbortedTxn } from '../../segment/indexes/txn-index.ts'
 import { eachValidBatch } from '../../segment/scan-segment.ts'
 import type { Segment } from '../../segment/segment.ts'
 import type { CutRecords } from '../../shared/set-aside.ts'
@@ -95,6 +96,8 @@ export class Recovery {
     const { epochs } = this.#log
     const { clean, recoveryPoint } = this.#survey.facts
     const isSaved = (offset: number) => clean || offset < recoveryPoint
+    const isStored = !this.#survey.unflushed.includes(segment) && this.#survey.hasSaneAborts(segment)
+    const aborts = isStored ? segment.txnIndex.entries() : undefined
     let previous = -1
     const scan = yield* rebuildIndexes(this.#log, segment, producers, {
       intervalBytes: this.#config['index.interval.bytes'],
@@ -109,6 +112,8 @@ export class Recovery {
       },
     })
     this.#keepEpochsIn(segment)
+    if (aborts !== undefined && producers.isPartial)
+      keepAborts(segment, aborts, this.#log.segments.next(segment)?.baseOffset ?? scan.endOffset)
     const endsInHole = segment.damage.stretches.some(({ from, start, end }) => from === scan.endPosition && start < end)
     if (endsInHole) segment.endRecovery(segment.sizeBytes)
     else this.#cut(segment, scan)
@@ -217,6 +222,12 @@ export class Recovery {
     if (bytes > 0)
       environment.logger.warn('truncated a segment after its last valid batch', { file: segment.path, bytes })
   }
+}
+
+/** An index from before the damage knows the markers in it. */
+function keepAborts({ txnIndex }: Segment, aborts: readonly AbortedTxn[], endOffset: number): void {
+  txnIndex.clear()
+  for (const aborted of aborts) if (aborted.lastOffset < endOffset) txnIndex.append(aborted)
 }
 
 /**

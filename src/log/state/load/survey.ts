@@ -214,8 +214,11 @@ export class Survey {
   }
 
   #hasSaneIndexes(segment: Segment): boolean {
+    return this.#files.has(segment.baseOffset, OFFSET_INDEX_SUFFIX) && this.hasSaneAborts(segment)
+  }
+
+  hasSaneAborts(segment: Segment): boolean {
     const { baseOffset, txnIndex } = segment
-    if (!this.#files.has(baseOffset, OFFSET_INDEX_SUFFIX)) return false
     // The first read_committed fetch would otherwise look for the file of every segment, in one turn.
     if (!this.#files.has(baseOffset, TXN_INDEX_SUFFIX)) txnIndex.clear()
     else if (!txnIndex.isSane(baseOffset)) return false

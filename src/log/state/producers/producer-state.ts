@@ -212,6 +212,11 @@ export class ProducerState {
     return this.#apply(batch)
   }
 
+  /** The producers that have an open transaction. */
+  get openTransactions(): ProducerEntry[] {
+    return [...this.#ongoing.values()].flatMap((producerId) => this.#producers.get(producerId) ?? [])
+  }
+
   /** The lowest offset that `rewindTo` takes. */
   get rewindFloor(): number {
     return this.isPartial ? Number.POSITIVE_INFINITY : this.#undo.floor
