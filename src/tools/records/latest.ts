@@ -15,6 +15,7 @@ const LATEST_LIMITS: LatestLimits = { keys: 1_000_000, bytes: 256 * MIB }
 
 /** What a header counts beside its name and value, since a record can have millions of empty ones. */
 const HEADER_BYTES = 64
+const MAX_UNCOPIED = 4096
 
 /** The live keys exceed a limit. The message names the limit, and the caller adds what to do. */
 export class TooManyKeysError extends RangeError {}
@@ -81,11 +82,18 @@ export class LatestRecords {
     const tables = this.#topics.get(topic) ?? new Map<number, Table>()
     const table = tables.get(partition) ?? new Map<string, Entry>()
     this.#topics.set(topic, tables.set(partition, table))
+    // Only the last record of a key is copied.
+    const newest = new Map<string, LogRecord>()
+    const flush = () => {
+      for (const [key, { value }] of newest) if (value === null) this.#remove(table, key)
+      for (const [key, record] of newest) if (record.value !== null) this.#keep(table, key, record, topic)
+      newest.clear()
+    }
     for (const record of records) {
       if (record.key === null) this.#keyless++
-      else if (record.value === null) this.#remove(table, record.key.toString('latin1'))
-      else this.#keep(table, record.key.toString('latin1'), record, topic)
+      else if (newest.set(record.key.toString('latin1'), record).size >= MAX_UNCOPIED) flush()
     }
+    flush()
   }
 
   #remove(table: Table, key: string): void {
