@@ -268,13 +268,13 @@ def test_latest_reads_a_table(odradek_broker):
 
 
 def test_different_bytes_are_never_equal(odradek_broker):
-    odradek_broker.produce("ids", [{"key": bytes([byte]), "value": "1"} for byte in (200, 201)])
-    assert len({message.key for message in odradek_broker.messages("ids", decode=True)}) == 2
-    odradek_broker.produce("ids", ["null"])
+    odradek_broker.produce("orders", [{"key": bytes([byte]), "value": "1"} for byte in (200, 201)])
+    assert len({message.key for message in odradek_broker.messages("orders", decode=True)}) == 2
+    odradek_broker.produce("orders", ["null"])
     with pytest.raises(ValueError, match="no tombstone"):
-        odradek_broker.messages("ids")[2].json()
+        odradek_broker.messages("orders")[2].json()
     with pytest.raises(odradek.ControlError, match="no tombstone"):
-        odradek_broker.messages("ids", decode=True)
+        odradek_broker.messages("orders", decode=True)
 
 
 def test_a_wait_ends_under_a_frozen_clock(odradek_broker):
