@@ -9,8 +9,15 @@
 #     secure    TLS, logins, the registry, the console, outside access, scaling and a renewed certificate
 #     single    one node
 # The control plane of Kubernetes is real. No kubelet runs: pods.js runs the pods on podman.
+#   REPOSITORY=REGISTRY/odradek compat/deploy/run.sh kubelets [NAME...]
+# restarts and drains pods of that image under load, in the cluster of KUBECONFIG. The cluster needs three machines, one of which
+# is cordoned for a while. This machine needs kubectl, helm and kcat, and must reach the names of pods and Services.
 set -uo pipefail
 cd "$(dirname "$0")" || exit 1
+if [ "${1:-}" = kubelets ]; then
+  : "${REPOSITORY:?must name the image without its tag}"
+  exec node kubelets.js "${@:2}"
+fi
 source ../lib/checks.sh
 source ../containers/engine.sh
 # The scenarios take fixed ports and replace /etc/hosts, so they need the namespaces in which podman runs.

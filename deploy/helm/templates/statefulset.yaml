@@ -26,8 +26,8 @@ spec:
       automountServiceAccountToken: false
       # A Service named kafka would otherwise set KAFKA_* variables.
       enableServiceLinks: false
-      # A node hands over its partitions, and then flushes its logs.
-      terminationGracePeriodSeconds: 120
+      # After the 5 seconds of preStop, a node hands over its partitions, and then flushes its logs.
+      terminationGracePeriodSeconds: 125
       securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
       {{- with .Values.image.pullSecrets }}
       imagePullSecrets:
@@ -110,6 +110,10 @@ spec:
             - { name: {{ $name }}, containerPort: {{ $port }} }
             {{- end }}
             {{- end }}
+          # The Services lead to a pod for a moment after its deletion. The action `sleep` would need Kubernetes 1.30.
+          lifecycle:
+            preStop:
+              exec: { command: [sleep, '5'] }
           # start.sh may wait for other voters, or for the end of maintenance.
           startupProbe:
             httpGet: { path: /live, port: metrics }
