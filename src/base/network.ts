@@ -84,9 +84,12 @@ export interface TlsClient {
 
 /**
  * The result of a TLS handshake on the server. On success it holds the client's verified certificate in DER, if the
- * client has sent one. On failure it holds the reason.
+ * client has sent one. On failure it holds the reason. `isAbandoned` means that the client has left without an alert,
+ * which says nothing about its settings.
  */
-export type Handshake = { readonly certificate: Buffer | undefined } | { readonly problem: string }
+export type Handshake =
+  | { readonly certificate: Buffer | undefined }
+  | { readonly problem: string; readonly isAbandoned?: boolean }
 
 export interface HostPort {
   host: string

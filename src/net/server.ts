@@ -526,8 +526,11 @@ export class NetServer {
       connection.principal = principal
       return
     }
-    this.#options.onFailedLogin?.(connection.listener)
-    this.#problem(connection, principal, 'problem' in outcome ? LOGIN_ERROR.TLS : LOGIN_ERROR.OTHER)
+    if ('problem' in outcome && outcome.isAbandoned) this.#problem(connection, principal, undefined)
+    else {
+      this.#options.onFailedLogin?.(connection.listener)
+      this.#problem(connection, principal, 'problem' in outcome ? LOGIN_ERROR.TLS : LOGIN_ERROR.OTHER)
+    }
     connection.close()
   }
 
@@ -561,9 +564,10 @@ export class NetServer {
     if (this.#connections.size > 0) this.#checkIdleIn(Math.max(oldestMs + maxIdleMs - nowMs, maxIdleMs / IDLE_CHECKS))
   }
 
-  #problem(connection: Connection, reason: string, loginError: LoginError, error?: unknown): void {
+  #problem(connection: Connection, reason: string, loginError: LoginError | undefined, error?: unknown): void {
     const { clientId, remote, listener } = connection
-    if (connection.isUnproven) this.#options.onRefused?.(connection, { error: loginError, message: reason })
+    if (loginError && connection.isUnproven)
+      this.#options.onRefused?.(connection, { error: loginError, message: reason })
     const client = clientId === null ? undefined : cut(clientId)
     const fields = { client, remote: formatHostPort(remote), listener }
     if (error !== undefined) this.#options.logger.error(`connection closed: ${reason}`, { ...fields, error })

@@ -144,6 +144,10 @@ function refusedByClient(error: NodeJS.ErrnoException): NetworkError {
 
 const reasonOf = (error: Error): string => (error as { reason?: string }).reason ?? error.message
 
+/** Node.js sends no alert when it refuses a certificate, so a timeout and distrust look the same. */
+const CLOSED_BY_CLIENT =
+  'the client left without a reason; its own log tells whether it timed out or refused the certificate'
+
 /** The TLS handshakes that are waiting to start in a later iteration of the event loop. */
 const waiting: (() => void)[] = []
 
@@ -191,7 +195,7 @@ class ServerHandshake {
       const timer = systemTimers.after(timeoutMs, () => this.#fail(`it was not complete after ${timeoutMs} ms`))
       raw.once('close', () => {
         timer.cancel()
-        this.#fail('the client closed the connection; it may not trust the certificate of this listener')
+        this.#fail(CLOSED_BY_CLIENT)
       })
       inTurn(() => this.#begin(() => timer.cancel()))
     })
@@ -220,7 +224,7 @@ class ServerHandshake {
       rejectUnauthorized: clientAuth === 'required',
     })
     this.#secure = socket
-    socket.on('error', (error) => this.#fail(reasonOf(error)))
+    socket.on('error', (error) => this.#fail('syscall' in error ? CLOSED_BY_CLIENT : reasonOf(error)))
     socket.once('secure', () => {
       onSecure()
       this.#verify(socket)
@@ -252,7 +256,7 @@ class ServerHandshake {
     if (done === undefined) return
     if (alert !== undefined) this.#alert(alert)
     this.cancel()
-    done({ problem })
+    done({ problem, isAbandoned: problem === CLOSED_BY_CLIENT })
   }
 
   /** Sends a TLS alert. Without it, a Java client would retry until its timeout instead of failing at once. */

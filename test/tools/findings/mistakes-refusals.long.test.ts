@@ -1,6 +1,8 @@
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { connect } from 'node:net'
+import { Duplex } from 'node:stream'
+import { connect as connectTls } from 'node:tls'
 import t, { type Test } from 'tap'
 import type { TestControls } from '../../../src/tools/controls/controls.ts'
 import { STANDARD_AUTHORIZER } from '../../api/authorization.ts'
@@ -52,6 +54,23 @@ t.test(
     t.match(finding, { summary: /^A client on \S+ keeps failing .*TLS_HANDSHAKE_FAILED/, advice: /uses TLS/ })
   },
 )
+
+for (const ending of ['destroy', 'resetAndDestroy', 'alert'] as const)
+  t.test(`a client that ends its TLS handshakes with ${ending} is reported only for an alert`, async (t) => {
+    const { broker } = await start(t, { orders: {} }, { tls: true })
+    const hello = await new Promise<Buffer>((write) => connectTls({ socket: new Duplex({ read() {}, write }) }))
+    const unknownCa = Buffer.of(0x15, 3, 3, 0, 2, 2, 48)
+    for (let times = 0; times < 6; times++) {
+      const socket = connect(broker.port, '127.0.0.1').on('error', () => {})
+      socket.write(hello)
+      await once(socket, 'data')
+      if (ending === 'alert') socket.write(unknownCa)
+      else socket[ending]()
+      await new Promise((resolve) => socket.on('close', resolve))
+    }
+    await broker.clock.advance('15m', KEEP_SESSIONS)
+    t.same(await kindsOf(broker), ending === 'alert' ? ['client-refused'] : [])
+  })
 
 for (const tls of [false, true])
   for (const [version, header] of ['PROXY TCP4 127.0.0.1 127.0.0.1 1 2\r\n', '\r\n\r\n\0\r\nQUIT\n \0\0\0'].entries())
