@@ -4,6 +4,9 @@
 import type { Denial } from './denial.ts'
 import type { Offsets } from './offsets.ts'
 
+/** Tools judge only `Evidence` and `DamageEvidence` of this version. Raise it when a release changes their fields. */
+export const EVIDENCE_VERSION = 1
+
 /** A client that the broker has seen. Connections with the same client id, host and listener count as one client. */
 export interface ObservedClient {
   readonly clientId: string
@@ -212,10 +215,8 @@ export interface GroupEvidence {
   readonly setbacks?:
     | { count: number; lastMs: number; topic: string; partition: number; from: number; to: number }
     | undefined
-  /** The other committed offsets, as they were at `PAST_AGES_MS`. Older releases leave this field out. */
-  readonly moving?: readonly { topic: string; partition: number; past: readonly number[] }[]
-  /** `odradek doctor` of older releases fails without this list. */
-  readonly newReaders: readonly []
+  /** The other committed offsets, as they were at `PAST_AGES_MS`. */
+  readonly moving: readonly { topic: string; partition: number; past: readonly number[] }[]
 }
 
 /** The offset of a connection's last Fetch in a partition, and the time at which that offset changed. */
@@ -288,6 +289,7 @@ export interface TruncationEvidence {
 }
 
 export interface Evidence {
+  readonly version: number
   readonly nowMs: number
   readonly clients: readonly ClientEvidence[]
   readonly groups: readonly GroupEvidence[]
@@ -301,18 +303,18 @@ export interface Evidence {
   readonly truncations: readonly TruncationEvidence[]
   /** The replicated partitions that this broker leads and that a client writes to with acks=1. */
   readonly acksOne: readonly { readonly topic: string; readonly partition: number; readonly clientId: string }[]
-  /** The memory budgets that are filling up. Older releases leave this field out. */
-  readonly budgets?: readonly BudgetUse[]
-  /** Those of the last 30 minutes. Older releases leave this field out. */
-  readonly refusals?: readonly LoggedRefusal[]
-  /** The value of odradek.findings.repeats.enable. Older releases, which have no journal, leave this field out. */
-  readonly judgesRepeats?: boolean
+  /** The memory budgets that are filling up. */
+  readonly budgets: readonly BudgetUse[]
+  /** Those of the last 30 minutes. */
+  readonly refusals: readonly LoggedRefusal[]
+  /** The value of odradek.findings.repeats.enable. */
+  readonly judgesRepeats: boolean
   /** They are kept only with `judgesRepeats`. */
-  readonly transactors?: readonly TransactorEvidence[]
-  /** Those of the last 30 minutes. Older releases leave this field out. */
-  readonly oldVersions?: readonly OldVersionUse[]
-  /** Those of the last 30 minutes. Older releases leave this field out. */
-  readonly savedBatches?: readonly SavedBatch[]
+  readonly transactors: readonly TransactorEvidence[]
+  /** Those of the last 30 minutes. */
+  readonly oldVersions: readonly OldVersionUse[]
+  /** Those of the last 30 minutes. */
+  readonly savedBatches: readonly SavedBatch[]
 }
 
 /** A client whose first batch for a partition of this topic would have been overtaken without the guard (ADR 42). */
@@ -414,10 +416,10 @@ export interface ScrubEvidence {
 
 /** What a broker or controller knows about damage on its disks, and about the consequences. */
 export interface DamageEvidence {
+  readonly version: number
   readonly nodeId: number
-  readonly health?: HealthEvidence
-  /** Earlier releases do not send it. */
-  readonly setup?: SetupEvidence
+  readonly health: HealthEvidence
+  readonly setup: SetupEvidence
   /** The logs in which the node has `found` damage since its start. `ranges` are not repaired yet. */
   readonly logs: readonly (OfPartition & {
     readonly found: number
@@ -428,10 +430,10 @@ export interface DamageEvidence {
     readonly lastRepairs: readonly RepairedRange[]
   })[]
   /** Committed records that were gone at a start, and without which the broker has led. `file` keeps that report. */
-  readonly lost?: readonly (OfPartition & Offsets & { readonly file?: string })[]
+  readonly lost: readonly (OfPartition & Offsets & { readonly file?: string })[]
   /** The first gap of each log that counts as compaction without a proof. `file` lists them all. */
-  readonly uncheckedGaps?: readonly (OfPartition & Offsets & { readonly file: string })[]
-  readonly comparisons?: readonly (OfPartition & Comparison)[]
+  readonly uncheckedGaps: readonly (OfPartition & Offsets & { readonly file: string })[]
+  readonly comparisons: readonly (OfPartition & Comparison)[]
   /** True while a repair runs that has met no obstacle. */
   readonly isRepairing: boolean
   readonly scrub: ScrubEvidence
@@ -445,28 +447,28 @@ export interface DamageEvidence {
   })[]
   /** Records that may have been committed, and were moved from their log to `dir`. */
   readonly setAside: readonly (OfPartition & Offsets & { readonly dir: string; readonly reason: string })[]
-  /** The partitions whose retention and compaction a start has put on hold. Earlier releases do not send it. */
-  readonly held?: readonly { readonly topic: string; readonly partitions: readonly number[] }[]
+  /** The partitions whose retention and compaction a start has put on hold. */
+  readonly held: readonly { readonly topic: string; readonly partitions: readonly number[] }[]
   /** The configs that a start of an earlier release has overwritten for the same purpose. */
-  readonly overwritten?: readonly { readonly topic: string; readonly keys: readonly string[] }[]
+  readonly overwritten: readonly { readonly topic: string; readonly keys: readonly string[] }[]
   /** The damage that the node has found in the metadata log since its start. */
   readonly metadata: readonly (Partial<Offsets> & { readonly file: string; readonly reason: string })[]
   /** Why this voter does not vote until it has copied the metadata log. */
   readonly abstention: string | undefined
-  /** The command that rebuilds the quorum from this node's directory. Earlier releases do not send it. */
-  readonly recoverCommand?: string
+  /** The command that rebuilds the quorum from this node's directory. */
+  readonly recoverCommand: string
   /** The leaderless partitions for whose replicas the active controller waits. `leftMs` is null without a limit. */
   readonly waiting: readonly (OfPartition & { readonly absent: readonly number[]; readonly leftMs: number | null })[]
 }
 
 /** Counts the damaged ranges and files of a node. */
-export const unrepairedIn = ({ logs, scrub, comparisons = [], hiddenDamage = 0 }: DamageEvidence): number =>
+export const unrepairedIn = ({ logs, scrub, comparisons, hiddenDamage = 0 }: Omit<DamageEvidence, 'setup'>): number =>
   comparisons.reduce((sum, { differences }) => sum + differences.length, 0) +
   logs.reduce((sum, { ranges }) => sum + ranges.length, hiddenDamage) +
   scrub.flaws.filter(({ isRepaired }) => !isRepaired).length
 
 /** Counts the ranges and files that a node has repaired since its start. */
-export const repairedIn = ({ logs, scrub }: DamageEvidence): number =>
+export const repairedIn = ({ logs, scrub }: Omit<DamageEvidence, 'setup'>): number =>
   logs.reduce((sum, { repaired }) => sum + repaired, scrub.repairedFiles)
 
 /** The space and the speed of a data directory. */
@@ -509,7 +511,7 @@ export interface CertificateEvidence {
 }
 
 export interface HealthEvidence {
-  readonly names?: readonly NameEvidence[]
+  readonly names: readonly NameEvidence[]
   readonly certificates?: readonly CertificateEvidence[] | undefined
   readonly disks: readonly DiskEvidence[]
   /** The broker that has stepped back, which may be another one. */
@@ -555,8 +557,7 @@ export interface AuthorizerEvidence {
 }
 
 export interface SetupEvidence {
-  /** Earlier releases do not send it. */
-  readonly authorizer?: AuthorizerEvidence
+  readonly authorizer: AuthorizerEvidence
   /** Whether the node takes itself for a voter. */
   readonly isVoter: boolean
   readonly isStopping: boolean

@@ -34,7 +34,7 @@ export type {
   StopService,
 } from './entry/runners/fixture-types.ts'
 export { VERSION } from './node/version.ts'
-export type { AcceptedToken, TokenJudge, TokenValidator } from './security/oauth/token-validator.ts'
+export type { AcceptedToken, TokenValidator } from './security/oauth/token-validator.ts'
 export type * from './tools/chaos/controls.ts'
 export type { Check, Verdict } from './tools/chaos/verdicts/verdict.ts'
 export type * from './tools/controls/controls.ts'

@@ -10,7 +10,7 @@ import { runCommand } from './entry/cli/command.ts'
 import { contentOf } from './node/recovery/mishaps.ts'
 import { loadedLines } from './released/loaded.ts'
 import { Reader } from './released/reader.ts'
-import { RELEASES, readReleaseFile, releasedLines } from './released/releases.ts'
+import { RELEASES, readReleaseFile, storedState } from './released/releases.ts'
 import { stateOf } from './released/state.ts'
 import { QUICK_TIERING } from './soak/tiering.ts'
 
@@ -114,7 +114,7 @@ for (const [release, folder] of RELEASES) {
       `the current broker serves all data in a data directory written by release ${release} (${archive})`,
       async (t) => {
         const expected = JSON.parse(readReleaseFile(folder, 'expected.json')) as Expected
-        const state = releasedLines('state.txt', [folder]).sort()
+        const state = storedState(folder)
         const dataDir = unpack(t, folder, archive)
         for (const run of ['first start', 'second start']) {
           const { port, schemaRegistryUrl, stop } = await start(dataDir, state.length > 0)

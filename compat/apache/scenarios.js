@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { run, scenario } from '../lib/runner.js'
 import { SharedNode } from './node.js'
 import './open-producers.js'
+import './round-trip.js'
 
 /**
  * Runs the brokers named in `programs` (Odradek or Apache Kafka) one after the other on the same data directories.

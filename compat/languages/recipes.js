@@ -1,15 +1,13 @@
-// Runs the examples of python.md, junit.md and go.md as they are written: today's, and those of the last release.
+// Runs the examples of python.md, junit.md and go.md as they are written.
 import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { scenario } from '../lib/runner.js'
 import { assertResults, goTest, junit, projectOf, pytest, REPOSITORY, succeed } from './projects.js'
 
-const { RELEASE = '56033c7', PROJECTS } = process.env
+const { PROJECTS } = process.env
 
-function blocksOf(release, page, language) {
-  const text = release
-    ? succeed(REPOSITORY, ['git', 'show', `${release}:docs/${page}`])
-    : readFileSync(join(REPOSITORY, 'docs', page), 'utf8')
+function blocksOf(page, language) {
+  const text = readFileSync(join(REPOSITORY, 'docs', page), 'utf8')
   return Array.from(text.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'gms')), ([, code]) => code)
 }
 
@@ -32,8 +30,8 @@ function assertAllPass(result, blocks, test) {
   )
 }
 
-function python(release) {
-  const [folder, blocks] = [newFolder(), blocksOf(release, 'python.md', 'python')]
+function python() {
+  const [folder, blocks] = [newFolder(), blocksOf('python.md', 'python')]
   const test = /^(async )?def test_/gm
   const imports = 'import odradek, pytest, pytest_asyncio\nfrom billing import run_async_shop, run_shop\n'
   save(folder, blocks)
@@ -42,8 +40,8 @@ function python(release) {
   assertAllPass(pytest([], { COMMITS: 'each' }, folder), blocks, test)
 }
 
-function java(release) {
-  const [folder, blocks] = [newFolder(), blocksOf(release, 'junit.md', 'java')]
+function java() {
+  const [folder, blocks] = [newFolder(), blocksOf('junit.md', 'java')]
   const application = join(REPOSITORY, 'compat/junit/spring/src/test')
   const sources = [...save(folder, blocks), `${application}/java/shop/Shop.java`]
   cpSync(`${application}/resources`, join(folder, 'classes'), { recursive: true })
@@ -51,16 +49,16 @@ function java(release) {
   assertAllPass(junit(['OrdersTest', 'shop.BillingTest'], {}, folder), blocks, /@Test\b/g)
 }
 
-function go(release) {
-  const [folder, blocks] = [newFolder(), blocksOf(release, 'go.md', 'go')]
+function go() {
+  const [folder, blocks] = [newFolder(), blocksOf('go.md', 'go')]
   for (const name of ['go.mod', 'go.sum', 'billing.go']) cpSync(join(projectOf('go'), name), join(folder, name))
   // The executable takes the place of the tarball, whose install compat/install checks.
-  const install = blocksOf(release, 'go.md', 'sh')[0].replace(/^.*\.tgz.*$/m, '')
+  const install = blocksOf('go.md', 'sh')[0].replace(/^.*\.tgz.*$/m, '')
   succeed(folder, ['bash', '-ec', install.replaceAll('CLONE', '"$CLONE"')], { CLONE: REPOSITORY })
   save(folder, blocks)
   succeed(folder, ['go', 'test', '-vet=off', '-c', '-o', 'shop.test'])
   assertAllPass(goTest('.', { COMMITS: 'each' }, folder), blocks, /^func Test(?!Main)/gm)
-  if (!release) assertServesOthers(folder)
+  assertServesOthers(folder)
 }
 
 /** The install must affect neither an image build nor a module that imports this one. */
@@ -74,8 +72,6 @@ function assertServesOthers(module) {
 }
 
 export function addRecipeScenarios() {
-  for (const [language, follow] of Object.entries({ Python: python, Java: java, Go: go })) {
-    scenario(`${language}: today's recipes`, () => follow())
-    scenario(`${language}: the recipes of ${RELEASE}`, () => follow(RELEASE))
-  }
+  for (const [language, follow] of Object.entries({ Python: python, Java: java, Go: go }))
+    scenario(`${language}: today's recipes`, follow)
 }

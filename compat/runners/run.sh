@@ -4,12 +4,11 @@
 # Arguments choose the checks by a part of their name, and EXCEPT=PATTERN leaves some out.
 # The recipe for Confluent's client runs only with the argument `Confluent`. It needs micromamba and a C++ compiler.
 # ROUNDS=20 runs each recipe 20 times.
-# RELEASE=717165b takes the recipes, the example and the checks of that commit, and runs them on this build.
-# Without arguments and RELEASE it also runs one recipe of the last release, and the fixtures under Vitest 5 on Node 24.
+# Without arguments it also runs the fixtures under Vitest 5 on Node 24.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 source "$here/../lib/checks.sh"
-last_release=56033c7 newest_vitest=5.1.2 confluent=1.11.1
+newest_vitest=5.1.2 confluent=1.11.1
 project=$(mktemp -d)
 trap 'rm -rf "$project"' EXIT
 export npm_config_audit=false npm_config_fund=false npm_config_loglevel=error npm_config_update_notifier=false
@@ -35,30 +34,15 @@ ln -s "$here/../../node_modules/tap" node_modules/tap
 (cd "$here/../python" && source ../lib/venv.sh)
 export PATH=$here/../python/target/bin:$PATH
 # The example is copied out of the package and installed as its README says.
-example=node_modules/odradek/examples/orders
-unpack() {
-  mkdir release && git -C "$here/../.." archive "$1" compat/runners docs/testing.md examples/orders | tar -xC release
-  # The suite demands of itself that it tries each option, and that of a release cannot know the later ones.
-  sed -i.orig "/test('every option of startBroker is tested'/,/^  })/d" release/compat/runners/suite/scenarios.cjs
-}
-if [ -n "${RELEASE:-}" ]; then
-  unpack "$RELEASE"
-  here=$project/release/compat/runners example=release/examples/orders
-fi
-cp -r "$example" example
+cp -r node_modules/odradek/examples/orders example
 (cd example && npm install --save-dev ../odradek-*.tgz && cp "$here"/example-*.mjs .)
 # Node starts sooner without these certificates, and the checks download nothing.
-run_checks() { rm -rf check-* fixtures-* && env -u NODE_EXTRA_CA_CERTS node "$1/checks.mjs" "${@:2}" || status=1; }
+run_checks() { rm -rf check-* fixtures-* && env -u NODE_EXTRA_CA_CERTS node "$here/checks.mjs" "$@" || status=1; }
 status=0
-run_checks "$here" "$@"
-[ $# = 0 ] && [ -z "${RELEASE:-}" ] || exit $status
+run_checks "$@"
+[ $# = 0 ] || exit $status
 
 unset EXCEPT
-echo "# the release $last_release"
-if git -C "$here" cat-file -e $last_release 2>/dev/null; then
-  unpack $last_release
-  run_checks release/compat/runners 'Vitest: a running application'
-else skip "the recipe of $last_release" 'needs the git history'; fi
 if has_conda; then
   echo "# Vitest $newest_vitest"
   conda node-24 nodejs=24
@@ -66,7 +50,7 @@ if has_conda; then
   # npm would follow this link into the packages of the repository.
   rm node_modules/tap
   npm install "vitest@$newest_vitest" @types/node@24.0.0
-  run_checks "$here" 'fixtures, Vitest'
+  run_checks 'fixtures, Vitest'
 else
   skip "the fixtures under Vitest $newest_vitest" "$without_conda"
 fi

@@ -79,8 +79,8 @@ export class DurationHistogram {
   }
 }
 
-/** Labels match as text. The median is 0.50 for Apache Kafka, and was 0.5 in earlier releases of Odradek. */
-export const QUANTILES = ['0.5', '0.50', '0.75', '0.95', '0.98', '0.99', '0.999'] as const
+/** Labels match as text. Dashboards for Apache Kafka spell the median 0.50. */
+export const QUANTILES = ['0.50', '0.75', '0.95', '0.98', '0.99', '0.999'] as const
 
 /** Average and maximum of recent values, like Kafka's sensors. */
 export class RecentValues {

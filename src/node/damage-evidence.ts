@@ -6,7 +6,7 @@ import {
   observationIn,
   observationKey,
 } from '../../protocol/observation-requests.ts'
-import type { DamageEvidence } from '../../protocol/observations.ts'
+import { type DamageEvidence, EVIDENCE_VERSION } from '../../protocol/observations.ts'
 import { RESOURCE } from '../metadata/image.ts'
 import { PeerError } from '../net/peer.ts'
 import type { Voter } from '../raft/types.ts'
@@ -22,12 +22,13 @@ const VOTER_TIMEOUT_MS = 1500
 export function damageOf(
   nodeId: number,
   parts: HealthParts & Pick<NodeComponents, 'scrubber' | 'logs' | 'quorum' | 'controller'>,
-): DamageEvidence {
+): Omit<DamageEvidence, 'setup'> {
   const { logs, quorum, broker, controller, scrubber } = parts
   const damaged = [...logs.all()].filter(({ damage }) => damage.found + damage.repaired + damage.reported.length > 0)
   // A finding shows only the first few of a partition.
   const setAside = logs.environment.setAside.list().filter(({ isLoss }) => isLoss)
   return {
+    version: EVIDENCE_VERSION,
     nodeId,
     health: healthOf(parts),
     logs: damaged.map(({ topic, partition, damage }) => {

@@ -48,7 +48,7 @@ t.test(
     const decoded = await broker.messages('orders', { decode: true })
     t.strictSame(values(decoded), [{ id: 'a', note: '' }, { cents: 5 }, { id: 12345678901234567890n }, 'plain', null])
     t.equal(decoded[0]!.key, '12')
-    const found = await broker.waitForMessages<{ cents?: number } | null>('orders', ({ value }) => value?.cents, {
+    const found = await broker.waitForMessages('orders', ({ value }) => (value as { cents?: number } | null)?.cents, {
       decode: true,
     })
     t.same(values(found), [{ cents: 5 }])

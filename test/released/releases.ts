@@ -6,25 +6,17 @@ import { gunzipSync } from 'node:zlib'
 // This file runs from dist/test/released, also for suites that have another working directory.
 const FIXTURES = fileURLToPath(new URL('../../../test/fixtures/released', import.meta.url))
 
-/**
- * Maps the commit of each Odradek release to a folder of fixtures saved from that release: its command-line flags and
- * data directories.
- */
+/** Maps the commit of each Odradek release to a folder with the data that it has stored. */
 export const RELEASES: ReadonlyMap<string, string> = new Map(
   readdirSync(FIXTURES).map((commit) => [commit, join(FIXTURES, commit)]),
 )
+
+/** Returns the sorted lines of `state.txt`, which the first releases lack. */
+export const storedState = (folder: string): string[] =>
+  existsSync(join(folder, 'state.txt')) ? readReleaseFile(folder, 'state.txt').trim().split(/\r?\n/).sort() : []
 
 /** Reads a text file of a release. The file may be compressed with gzip. */
 export function readReleaseFile(folder: string, name: string): string {
   const path = join(folder, name)
   return String(existsSync(path) ? readFileSync(path) : gunzipSync(readFileSync(`${path}.gz`)))
-}
-
-/**
- * Returns the distinct lines of the file `name` across all release folders. Older releases may lack the file, and are
- * then skipped.
- */
-export function releasedLines(name: string, folders: Iterable<string> = RELEASES.values()): string[] {
-  const having = [...folders].filter((folder) => existsSync(join(folder, name)))
-  return [...new Set(having.flatMap((folder) => readReleaseFile(folder, name).trim().split(/\r?\n/)))]
 }

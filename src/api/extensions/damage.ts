@@ -35,17 +35,17 @@ function visibleDamage(all: DamageEvidence, { services, may }: Caller): DamageEv
   const shown = {
     ...all,
     logs: visible(all.logs),
-    lost: visible(all.lost ?? []),
+    lost: visible(all.lost),
     scrub: { ...all.scrub, flaws: visible(all.scrub.flaws) },
-    uncheckedGaps: visible(all.uncheckedGaps ?? []),
-    comparisons: visible(all.comparisons ?? []),
+    uncheckedGaps: visible(all.uncheckedGaps),
+    comparisons: visible(all.comparisons),
     refusals: visible(all.refusals),
     setAside: visible(all.setAside).filter(({ dir }) => !services.observer?.wasCleared(dir)),
-    held: visible(all.held ?? []),
-    overwritten: visible(all.overwritten ?? []),
+    held: visible(all.held),
+    overwritten: visible(all.overwritten),
     waiting: visible(all.waiting),
     hiddenDamage: 0,
   }
-  const hiddenLosses = (all.lost?.length ?? 0) - shown.lost.length
+  const hiddenLosses = all.lost.length - shown.lost.length
   return { ...shown, hiddenDamage: unrepairedIn(all) - unrepairedIn(shown) + hiddenLosses }
 }

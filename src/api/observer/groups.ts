@@ -189,7 +189,7 @@ export class GroupHistories {
       (one) => nowMs - one.activeMs <= keptMs(one) && may.group(one.groupId),
     )
     const stalled = new Map(recent.map((group) => [group, [] as GroupEvidence['stalled'][number][]]))
-    const moving = new Map(recent.map((group) => [group, [] as NonNullable<GroupEvidence['moving']>[number][]]))
+    const moving = new Map(recent.map((group) => [group, [] as GroupEvidence['moving'][number][]]))
     for (const { group, samples, topic, partition, offset, sinceMs } of this.#offsets.values()) {
       if (!may.topic(topic)) continue
       const isStalled = nowMs - sinceMs >= STALL_MS
@@ -209,7 +209,6 @@ export class GroupHistories {
       stalled: stalled.get(group)!,
       moving: moving.get(group)!,
       setbacks: group.setbacks && may.topic(group.setbacks.topic) ? recentSetbacks(group, nowMs) : undefined,
-      newReaders: [],
     }))
   }
 }

@@ -3,6 +3,7 @@ import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import {
   type BudgetUse,
+  EVIDENCE_VERSION,
   type Evidence,
   LOGIN,
   type LoginRefusal,
@@ -275,6 +276,7 @@ export class Observer implements Facts {
     const connected = this.#clients.all(connections())
     const clients = [...connected.keys()].filter(({ isInspector }) => !isInspector)
     return {
+      version: EVIDENCE_VERSION,
       nowMs,
       judgesRepeats: judgesRepeats(),
       transactors: this.#transactors.evidence(may),

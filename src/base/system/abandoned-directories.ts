@@ -5,12 +5,6 @@ import { basename, dirname, join } from 'node:path'
 import { type Lock, takeLock } from './lock.ts'
 
 export const TEMPORARY_PREFIX = 'odradek-'
-/**
- * Odradek 0.2.0 marks its temporary directories with this file. The file must be removed from any directory that the
- * user wants to keep. Otherwise a 0.2.0 process on the same machine could consider the directory abandoned and delete
- * it.
- */
-const OLD_MARKER = '.odradek-temporary'
 const WRITABLE_BY_OTHERS = 0o022
 const LOCKED_WITHIN_MS = 60_000
 
@@ -56,12 +50,11 @@ async function removeIfAbandoned(dir: string): Promise<void> {
 export function keepDirectory(dataDir: string): void {
   for (let dir = fs.realpathSync(dataDir); dir !== dirname(dir); dir = dirname(dir)) {
     if (!basename(dir).startsWith(TEMPORARY_PREFIX)) continue
-    for (const marker of [markerOf(dir), join(dir, OLD_MARKER)]) {
-      const lock = lockIfAbandoned(marker)
-      if (lock === undefined) continue
-      lock.release()
-      fs.rmSync(marker, { force: true })
-    }
+    const marker = markerOf(dir)
+    const lock = lockIfAbandoned(marker)
+    if (lock === undefined) continue
+    lock.release()
+    fs.rmSync(marker, { force: true })
   }
 }
 

@@ -2,10 +2,7 @@ import fs from 'node:fs'
 import os from 'node:os'
 import { systemRandom } from './random.ts'
 
-/**
- * The content of a lock file, which identifies the process that holds the lock. Odradek 0.1.0 writes only the first
- * four fields of this interface.
- */
+/** The content of a lock file, which identifies the process that holds the lock. */
 export interface Holder {
   pid: number
   /** The start time of the process, in clock ticks since boot. It is empty if the time is unknown. */
@@ -14,11 +11,11 @@ export interface Holder {
   boot: string
   host: string
   /** The pid namespace of the process. Its pid can be looked up only from within the same namespace. */
-  pids?: string
+  pids: string
   /**
    * A random id that identifies the process. The pid is not enough for that, because in a container it is usually 1.
    */
-  id?: string
+  id: string
   /**
    * True if the process that wrote this lock file took an operating system lock on the file. False if such locks were
    * not available.
@@ -47,8 +44,8 @@ export function thisProcess(): Holder {
 export function parseHolder(content: string): Holder | undefined {
   try {
     // Only the first line is parsed. Anything after it may be left over from longer content that was overwritten.
-    const holder = JSON.parse(content.split('\n', 1)[0]!) as Partial<Holder> | null
-    return typeof holder?.pid === 'number' ? { started: '', boot: '', host: '', ...holder, pid: holder.pid } : undefined
+    const holder = JSON.parse(content.split('\n', 1)[0]!) as Holder | null
+    return typeof holder?.pid === 'number' && typeof holder.id === 'string' ? holder : undefined
   } catch {
     return undefined
   }
@@ -66,20 +63,16 @@ export function stateOf(holder: Holder, file: string, lockIsFree: boolean): 'run
   const isHere = holder.boot === self.boot && (self.boot !== '' || holder.host === self.host)
   // After a reboot the boot id differs. So it does for a namesake on another machine, whose lock may not be shared.
   if (lockIsFree && holder.kernel && (isHere || (holder.host === self.host && isOnLocalDisk(file)))) return 'gone'
-  // The lock holder's pid is meaningful only on the same machine and in the same pid namespace (`pids`). Lock files
-  // from Odradek 0.1.0 do not name a namespace. For those files, assume that the holder is in the same namespace as
-  // this process.
-  if (isHere && (holder.pids ?? self.pids) === self.pids) {
+  // The lock holder's pid is meaningful only on the same machine and in the same pid namespace (`pids`).
+  if (isHere && holder.pids === self.pids) {
     if (holder.pid === self.pid || !isAlive(holder.pid) || startOf(holder.pid) !== holder.started) return 'gone'
     // A process with this pid exists. If the lock file records a start time, the check above has confirmed that time,
-    // so the process really holds the lock. For a lock file from Odradek 0.1.0, which has no `id`, no further check is
-    // possible, so the pid has to be enough.
-    if (holder.started !== '' || holder.id === undefined) return 'running'
+    // so the process really holds the lock.
+    if (holder.started !== '') return 'running'
   }
   // The pid did not show whether the lock's holder is alive. Returning 'unknown' makes the caller watch the lock file,
-  // which a live holder touches regularly. That does not work for Odradek 0.1.0 (it writes no `id` and never touches
-  // the file), so assume that such a holder is gone.
-  return holder.id === undefined ? 'gone' : 'unknown'
+  // which a live holder touches regularly.
+  return 'unknown'
 }
 
 /** Linux's numbers for ext2 to ext4, XFS, Btrfs, ZFS, F2FS, bcachefs, overlayfs and tmpfs. */
@@ -91,7 +84,7 @@ const isOnLocalDisk = (file: string): boolean =>
 export function describeHolder(holder: Holder): string {
   const self = thisProcess()
   if (holder.id === self.id) return 'this process'
-  const isLocal = holder.host === self.host && (holder.pids ?? self.pids) === self.pids
+  const isLocal = holder.host === self.host && holder.pids === self.pids
   return isLocal ? `process ${holder.pid}` : `process ${holder.pid} on ${holder.host}`
 }
 

@@ -8,7 +8,7 @@ const sum = (values: readonly number[]): number => values.reduce((all, value) =>
 /** Returns the metrics of damaged disks. Apache Kafka has none of them. */
 export function damageMetrics(nodeId: number, components: NodeComponents): Metric[] {
   const evidence = damageOf(nodeId, components)
-  const { logs, lost = [], scrub, refusals, setAside, metadata, abstention, waiting } = evidence
+  const { logs, lost, scrub, refusals, setAside, metadata, abstention, waiting } = evidence
   const unrepaired = sum(logs.map(({ ranges }) => ranges.length))
   const found = sum(logs.map(({ found }) => found)) + lost.length
   const refused = components.broker?.replicas.fetchers?.refused ?? 0

@@ -26,10 +26,9 @@ export function quorumMetrics(
   const { loader, answeringLeaderId, epoch, highWatermark, nextOffset, log, state, votedId, rates } = quorum
   const { offset } = loader.image
   return [
-    // Earlier releases have only the first name.
-    ...[RAFT, `${RAFT}_current_state`].map((name) =>
-      gauge(name, 'State of this node in the metadata quorum.', [{ value: 1, labels: { current_state: state } }]),
-    ),
+    gauge(`${RAFT}_current_state`, 'State of this node in the metadata quorum.', [
+      { value: 1, labels: { current_state: state } },
+    ]),
     gauge(`${RAFT}_current_vote`, 'Id of the node that has got the vote in this epoch, or -1.', votedId),
     gauge(`${RAFT}_append_records_rate`, 'Records per second appended as the leader.', rates.appended.measure(nowMs)),
     gauge(`${RAFT}_fetch_records_rate`, 'Records per second fetched from the leader.', rates.fetched.measure(nowMs)),

@@ -17,8 +17,7 @@ const ACK_TYPES = {
 export function shareMetrics(partitions: SharePartitions): Metric[] {
   const { acknowledged, expiredLocks, deadLetters, failedDeadLetters } = partitions.context.counters
   const byType = Object.entries(ACK_TYPES).map(([ackType, type]) => ({
-    // Earlier releases have only the label in lower case.
-    labels: { acktype: ackType, ackType },
+    labels: { ackType },
     value: acknowledged[type]!,
   }))
   const inFlight = [...partitions.all()].reduce((sum, { inFlightCount }) => sum + inFlightCount, 0)

@@ -33,14 +33,14 @@ export const withHolds =
     return has(heldBits(image, image.topics.byName.get(topic)?.id), partition) ? { ...config, ...KEEP_ALL } : config
   }
 
-export const heldTopics = (image: MetadataImage): NonNullable<DamageEvidence['held']> =>
+export const heldTopics = (image: MetadataImage): DamageEvidence['held'] =>
   [...image.topics.byId.values()].flatMap(({ id, name: topic, partitions }) => {
     const bits = heldBits(image, id)
     return bits === 0n ? [] : { topic, partitions: [...partitions.keys()].filter((index) => has(bits, index)) }
   })
 
 /** An earlier release kept records by writing KEEP_ALL into the configs of each topic, when it rebuilt the metadata. */
-export function overwrittenTopics(image: MetadataImage): NonNullable<DamageEvidence['overwritten']> {
+export function overwrittenTopics(image: MetadataImage): DamageEvidence['overwritten'] {
   if (image.epoch < EPOCH_JUMP) return []
   return [...image.topics.byName.keys()].flatMap((topic) => {
     const own = image.configs.of(RESOURCE.TOPIC, topic)

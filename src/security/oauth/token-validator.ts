@@ -19,6 +19,3 @@ export type TokenValidator = (
   token: string,
   login: { readonly extensions: Readonly<Record<string, string>> },
 ) => Verdict | Promise<Verdict>
-
-/** Another name for `TokenValidator`. */
-export type TokenJudge = TokenValidator

@@ -4,9 +4,9 @@ import type { DamageQuestion } from '../../../protocol/observation-requests.ts'
 import type { DamageEvidence, SilentVoter } from '../../../protocol/observations.ts'
 import type { Client } from './client.ts'
 import { ClientError, NotOffered } from './client-error.ts'
-import { observationsOf } from './observations.ts'
+import { observationsOf, ofOtherRelease } from './observations.ts'
 
-export const NO_DAMAGE_REPORT = 'It runs another Kafka, or an older release of Odradek.'
+export const NO_DAMAGE_REPORT = 'It runs another Kafka.'
 
 export interface NodeIds {
   readonly brokers: readonly number[]
@@ -24,7 +24,7 @@ export async function damageReports(
   const ask = async (via: number, others?: readonly number[]): Promise<void> => {
     try {
       for (const one of await observationsOf(client, via, question, others?.join()))
-        reports.set(one.nodeId, 'failure' in one ? silenceOf(one) : one)
+        reports.set(one.nodeId, 'failure' in one ? silenceOf(one) : (ofOtherRelease(one.nodeId, one) ?? one))
     } catch (error) {
       if (!(error instanceof ExpectedError)) throw error
       for (const id of others ?? [via])

@@ -1,6 +1,7 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { type Observations, observationIn, observationKey } from '../../../protocol/observation-requests.ts'
+import { EVIDENCE_VERSION } from '../../../protocol/observations.ts'
 import { type Client, check, type Sender } from './client.ts'
 import { ClientError, NotOffered } from './client-error.ts'
 
@@ -37,6 +38,12 @@ export async function observationsAt<Question extends keyof Observations>(
   if (answer === undefined) throw new NotOffered('Only Odradek brokers keep a history of clients and groups.')
   return answer
 }
+
+/** Returns an error for evidence that this program cannot judge. */
+export const ofOtherRelease = (nodeId: number, { version }: { readonly version: number }): ClientError | undefined =>
+  version === EVIDENCE_VERSION
+    ? undefined
+    : new ClientError(`Node ${nodeId} runs another release of Odradek: use the command of that release.`)
 
 export interface Gathered<Item> {
   readonly items: readonly (Item & { readonly nodeId: number })[]

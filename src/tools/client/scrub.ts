@@ -101,7 +101,7 @@ async function startRounds(client: Client, ids: NodeIds) {
   }
   if (ids.brokers.every((id) => unchecked.get(id) instanceof NotOffered))
     throw new NotOffered(
-      'These brokers have no scrubber: they run another Kafka, or an older release of Odradek. ' +
+      'These brokers have no scrubber: they run another Kafka. ' +
         '"odradek dump-log --verify DIR" checks the files of a stopped broker.',
     )
   return { nodes, unchecked }

@@ -33,11 +33,9 @@ export async function askStore(
   task?: StoreTask,
 ): Promise<StoreEvidence | null | undefined> {
   try {
-    const answer = await (task
+    return await (task
       ? observationsOf(client, nodeId, 'storeTask', JSON.stringify(task))
       : observationsOf(client, nodeId, 'store', 'store'))
-    // An earlier release ignores the argument, and answers as it does to `tiering`.
-    return Array.isArray(answer) ? undefined : answer
   } catch (error) {
     if (error instanceof NotOffered) return undefined
     throw error
@@ -68,7 +66,7 @@ export async function scrubStore(
     for (let pauseMs = 10; ; pauseMs = Math.min(2 * pauseMs, 500)) {
       // A broker that is busy with another scrub is asked again.
       const answer = await askStore(client, nodeId, rounds.has(nodeId) ? undefined : task)
-      if (answer === undefined) throw new ClientError('It runs another Kafka, or an older release of Odradek.')
+      if (answer === undefined) throw new ClientError('It runs another Kafka.')
       if (answer === null) return
       name = answer.name
       if (answer.scrub?.id === task.id) rounds.set(nodeId, answer.scrub)

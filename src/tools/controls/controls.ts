@@ -292,8 +292,6 @@ export interface TestControls {
    */
   messages(topic: string): Promise<StoredMessage[]>
   messages(topic: string, options: ReadOptions & DecodeOptions): Promise<DecodedMessage[]>
-  /** @deprecated A value without a schema id is text, whatever `Value` says. `topic<Value>(name)` gives the object. */
-  messages<Value = unknown>(topic: string, options: ReadOptions & DecodeOptions): Promise<DecodedMessage<Value>[]>
   messages<Key, Value, Tombstones>(
     definition: TopicDefinition<Key, Value, Tombstones>,
     options?: ReadOptions,
@@ -309,12 +307,6 @@ export interface TestControls {
     goal: number | ((message: DecodedMessage) => unknown),
     options: MessageWaitOptions & DecodeOptions,
   ): Promise<DecodedMessage[]>
-  /** @deprecated A value without a schema id is text, whatever `Value` says. `topic<Value>(name)` gives the object. */
-  waitForMessages<Value = unknown>(
-    topic: string,
-    goal: number | ((message: DecodedMessage<Value>) => unknown),
-    options: MessageWaitOptions & DecodeOptions,
-  ): Promise<DecodedMessage<Value>[]>
   waitForMessages<Key, Value, Tombstones>(
     definition: TopicDefinition<Key, Value, Tombstones>,
     goal: number | ((message: MessageOf<Key, Value, Tombstones>) => unknown),

@@ -16,7 +16,7 @@ import type { DecodedRecord } from '../../../protocol/records/record.ts'
 import { groupBy } from '../../base/group-by.ts'
 import type { Client, TopicMetadata } from '../client/client.ts'
 import { ClientError, NotOffered } from '../client/client-error.ts'
-import { observationsOf } from '../client/observations.ts'
+import { observationsOf, ofOtherRelease } from '../client/observations.ts'
 import { ISOLATION, type IsolationLevel, OFFSET_OF, tryOffsetsAt } from '../client/offsets.ts'
 import { type LedPartition, ledPartitions, partitionKey } from '../client/topic-partitions.ts'
 import { TopicReader } from '../client/topic-reader.ts'
@@ -270,19 +270,17 @@ export class Survey {
 
   #addHistory(nodeId: number, evidence: Evidence, coordinated: Set<string>): void {
     const { nowMs, clients, groups, partitions, autoCreated, truncations, acksOne } = evidence
-    // Older releases of Odradek report too little about client activity for the checks. Treat such a broker like an
-    // Apache Kafka broker, which reports no client activity at all.
-    if (autoCreated === undefined) throw new NotOffered(`Broker ${nodeId} runs an older release of Odradek.`)
-    if (evidence.judgesRepeats !== undefined) this.#withJournal.push(nodeId)
-    else this.unchecked.add('Where groups began', new NotOffered(`Broker ${nodeId} runs an older release of Odradek.`))
-    this.judgesRepeats ||= evidence.judgesRepeats === true
-    this.transactors.push(...(evidence.transactors ?? []))
+    const error = ofOtherRelease(nodeId, evidence)
+    if (error) throw error
+    this.#withJournal.push(nodeId)
+    this.judgesRepeats ||= evidence.judgesRepeats
+    this.transactors.push(...evidence.transactors)
     for (const created of autoCreated) this.autoCreated.set(created.topic, created)
     for (const truncation of truncations) this.truncations.push({ ...truncation, nodeId })
-    for (const use of evidence.budgets ?? []) this.budgets.push({ ...use, nodeId })
-    this.refusals.push(...(evidence.refusals ?? []))
-    this.oldVersions.push(...(evidence.oldVersions ?? []))
-    this.savedBatches.push(...(evidence.savedBatches ?? []))
+    for (const use of evidence.budgets) this.budgets.push({ ...use, nodeId })
+    this.refusals.push(...evidence.refusals)
+    this.oldVersions.push(...evidence.oldVersions)
+    this.savedBatches.push(...evidence.savedBatches)
     for (const one of acksOne) this.acksOneClients.set(partitionKey(one), one.clientId)
     this.#clocks.set(nodeId, nowMs)
     for (const client of clients) this.clients.push(client)

@@ -3,7 +3,7 @@ import { partitionKey } from '../client/topic-partitions.ts'
 import { count, offsetRange } from './words.ts'
 
 /** Says, in at most one paragraph, which gaps a broker could not tell from lost records. */
-export function uncheckedGapLines({ nodeId, uncheckedGaps = [] }: DamageEvidence): string[] {
+export function uncheckedGapLines({ nodeId, uncheckedGaps }: DamageEvidence): string[] {
   const [first] = uncheckedGaps
   if (first === undefined) return []
   const others = uncheckedGaps.length > 1 ? ', and the files of that name in the other partitions' : ''

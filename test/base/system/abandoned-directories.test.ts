@@ -147,15 +147,6 @@ for (const [what, folder] of [
 }
 
 t.test(
-  'locking a data directory removes a leftover .odradek-temporary marker file, so that an older Odradek release will not delete the directory as abandoned',
-  async (t) => {
-    const dir = join(t.testdir({ 'odradek-keep': { '.odradek-temporary': '' } }), 'odradek-keep')
-    createSystemDisk().lock(join(dir, '.lock')).release()
-    t.same(readdirSync(dir), ['.lock'])
-  },
-)
-
-t.test(
   'a temporary directory that a running process owns stays marked as temporary, even if a broker uses a subdirectory for its data',
   async (t) => {
     const dir = abandoned(t.testdir())

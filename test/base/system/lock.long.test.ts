@@ -69,38 +69,22 @@ for (const [name, kernelLock] of [
       },
     )
 
-    t.test('a lock held by a running process of Odradek 0.1.0 cannot be taken', { skip: !linux }, async (t) => {
-      const child = spawn(process.execPath, ['-e', 'process.stdin.resume()'], { stdio: ['pipe', 'ignore', 'ignore'] })
-      await once(child, 'spawn')
+    t.test('a process can take over a lock file left by Odradek 0.1.0', async (t) => {
       const file = path.join(t.testdir(), '.lock')
-      const stat = textOf(`/proc/${child.pid}/stat`)
-      const started = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19]
-      write(file, { pid: child.pid, started, boot, host: 'another name of this machine' })
-      t.throws(() => take(file), { code: 'ELOCKED', message: new RegExp(`process ${child.pid} `) })
-      child.stdin!.end()
-      await once(child, 'exit')
-      take(file).release()
+      const stale = [
+        { pid: 2 ** 22 + 1, started: '1', boot, host },
+        { pid: process.ppid, started: 'earlier', boot, host },
+        { pid: process.pid, started: '1', boot, host },
+        { pid: process.ppid, started: '1', boot: 'another', host },
+        { pid: process.ppid, started: '1', boot: 'another', host: 'another' },
+      ]
+      for (const holder of stale) {
+        write(file, holder)
+        const lock = take(file)
+        t.match(JSON.parse(textOf(file)), { pid: process.pid, host })
+        lock.release()
+      }
     })
-
-    t.test(
-      'a process can take over a lock file left by Odradek 0.1.0, if the process named in the file is not running on this machine',
-      async (t) => {
-        const file = path.join(t.testdir(), '.lock')
-        const stale = [
-          { pid: 2 ** 22 + 1, started: '1', boot, host },
-          { pid: process.ppid, started: 'earlier', boot, host },
-          { pid: process.pid, started: '1', boot, host },
-          { pid: process.ppid, started: '1', boot: 'another', host },
-          { pid: process.ppid, started: '1', boot: 'another', host: 'another' },
-        ]
-        for (const holder of stale) {
-          write(file, holder)
-          const lock = take(file)
-          t.match(JSON.parse(textOf(file)), { pid: process.pid, host })
-          lock.release()
-        }
-      },
-    )
 
     t.test('a lock holder on another machine counts as alive while it refreshes the lock file', async (t) => {
       const file = path.join(t.testdir(), '.lock')

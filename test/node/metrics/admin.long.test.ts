@@ -97,7 +97,6 @@ t.test('a node serves its metrics under the names that Kafka dashboards expect',
     kafka_controller_kafkacontroller_preferredreplicaimbalancecount: 0,
     kafka_controller_kafkacontroller_newactivecontrollerscount: 1,
     kafka_controller_controllerstats_uncleanleaderelections_total: 0,
-    'kafka_server_raftmetrics{current_state="leader"}': 1,
     kafka_server_raftmetrics_current_leader: 1,
     kafka_server_raftmetrics_current_epoch: 1,
     kafka_server_brokermetadatametrics_last_applied_record_lag: 0,
@@ -124,7 +123,7 @@ t.test('a node serves its metrics under the names that Kafka dashboards expect',
     kafka_server_raftmetrics_current_vote: 1,
     'kafka_server_brokertopicmetrics_totalproducerequests_total{topic="a"}': 1,
     'kafka_server_brokertopicmetrics_totalfetchrequests_total{topic="a"}': 1,
-    'kafka_server_sharegroupmetrics_recordacknowledgements_total{acktype="Accept",ackType="Accept"}': 0,
+    'kafka_server_sharegroupmetrics_recordacknowledgements_total{ackType="Accept"}': 0,
     'kafka_topic_partition_current_offset{topic="a",partition="1"}': 3,
   }
   for (const [name, value] of Object.entries(expected)) t.equal(metrics.get(name), value, name)
@@ -134,7 +133,7 @@ t.test('a node serves its metrics under the names that Kafka dashboards expect',
     'everything is committed',
   )
   t.ok(metrics.get('kafka_server_raftmetrics_commit_latency_max')! > 0)
-  for (const quantile of ['0.5', '0.50', '0.99'])
+  for (const quantile of ['0.50', '0.99'])
     t.ok(metrics.get(`kafka_network_requestmetrics_totaltimems{request="Produce",quantile="${quantile}"}`)! > 0)
   for (const kind of ['read', 'write'])
     t.equal(metrics.has(`kafka_server_kafkaserver_linux_disk_${kind}_bytes`), existsSync('/proc/self/io'))

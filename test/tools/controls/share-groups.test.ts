@@ -33,8 +33,7 @@ t.test('a share group', async (t) => {
     t.match(await odradek('groups', 'describe', GROUP), /jobs +0 +0 +4 +2 +two .*\n.*jobs +0 +- +- +- +one /)
     const metrics = await (await fetch(`${broker.controlsUrl}/metrics`)).text()
     const lines = ['_group_count{protocol="share"} 1', '_share_group_count{state="Stable"} 1', 'sharesessionscount 1']
-    for (const line of [...lines, '_total{acktype="Reject",ackType="Reject"} 1', 'inflightmessagecount 3'])
-      t.match(metrics, `${line}\n`)
+    for (const line of [...lines, '_total{ackType="Reject"} 1', 'inflightmessagecount 3']) t.match(metrics, `${line}\n`)
   })
 
   await t.test(

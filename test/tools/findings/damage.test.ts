@@ -1,6 +1,6 @@
 import t from 'tap'
 import { observationKey } from '../../../protocol/observation-requests.ts'
-import type { DamageEvidence, SilentVoter } from '../../../protocol/observations.ts'
+import { type DamageEvidence, EVIDENCE_VERSION, type SilentVoter } from '../../../protocol/observations.ts'
 import { clusterCommands } from '../../../src/base/advice.ts'
 import { damagedDisks } from '../../../src/tools/findings/checks/damage.ts'
 import { Unchecked } from '../../../src/tools/findings/report.ts'
@@ -9,6 +9,14 @@ import { Survey } from '../../../src/tools/findings/survey.ts'
 const ORDERS = { topic: 'orders', partition: 0 }
 const FOUND = { ...ORDERS, found: 1, repaired: 0, lastRepairs: [], obstacle: undefined }
 const HEALTHY = {
+  version: EVIDENCE_VERSION,
+  health: { disks: [], names: [] },
+  setup: { authorizer: { isOn: false }, staticVoters: [], mismatches: [] },
+  lost: [],
+  uncheckedGaps: [],
+  comparisons: [],
+  held: [],
+  overwritten: [],
   scrub: { flaws: [] },
   logs: [],
   refusals: [],
@@ -66,6 +74,7 @@ t.test('a separate controller is asked through a broker', async (t) => {
     { kind: 'voter-abstains', nodeId: 4, evidence: ['Its log is empty.'] },
   ])
   t.match(await examine({ 4: { failure: 'timed out' } }), { unchecked: [/node 4.*Timed out/], failures: 1 })
+  t.match(await examine({ 4: { version: 0 } }), { unchecked: [/Node 4 runs another release/], failures: 1 })
   t.match(await examine({ 4: { failure: null } }), { unchecked: [/node 4.*another Kafka/], failures: 0 })
 })
 
@@ -92,7 +101,7 @@ t.test('a certificate is reported in its last 30 days, but not before the last f
   async function found(days: number, leftDays: number) {
     const times = { validFromMs: 0, validToMs: days * DAY, leftMs: leftDays * DAY }
     const certificates = [{ listener: 'SSL', name: 'the certificate of CN=a', ...times }]
-    return (await examine({ 1: { health: { disks: [], certificates } } })).findings
+    return (await examine({ 1: { health: { disks: [], names: [], certificates } } })).findings
   }
   t.same([await found(365, 31), await found(90, 29), await found(1, 0.3)].flat(), [])
   t.match(await found(365, 29), [{ severity: 'warning', summary: 'A certificate of node 1 expires in 29 days.' }])

@@ -50,17 +50,17 @@ t.test(
   },
 )
 
-t.test('on a release without a journal, `odradek doctor` says what it cannot check, and fails no check', async (t) => {
+t.test('`odradek doctor` does not judge a node of another release, and says which doctor does', async (t) => {
   const { broker } = await start(t, { orders: {} })
-  const older = { nowMs: 0, clients: [], groups: [], partitions: [], autoCreated: [], truncations: [], acksOne: [] }
-  const configs = [{ name: observationKey('evidence'), value: JSON.stringify(older) }]
+  const configs = [{ name: observationKey('evidence'), value: JSON.stringify({ nowMs: 0 }) }]
   intercept(t, (key, body) =>
     key === API_KEY.DESCRIBE_CONFIGS && JSON.stringify(body).includes(configs[0]!.name)
       ? Promise.resolve({ results: [{ errorCode: 0, configs }] })
-      : withoutHistory(key, body),
+      : undefined,
   )
-  const stdout = 'Where groups began could not be checked. Broker 1 runs an older release of Odradek.'
-  t.match(await patientDoctor(broker.bootstrapServers), { code: 0, stdout })
+  const { code, stdout } = await patientDoctor(broker.bootstrapServers)
+  t.equal(code, 3)
+  t.match(stdout, 'Node 1 runs another release of Odradek: use the command of that release.')
 })
 
 t.test(

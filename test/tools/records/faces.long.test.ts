@@ -296,8 +296,6 @@ t.test('the other languages get every digit, with and without a registry', async
     t.match(await decoded('plain'), new RegExp(`"value":"4711".*"value":{"id":"${ID}"`))
     await broker.produce('stated', [{ key: ID, value: { id: ID, fax: '' } }])
     t.match(await decoded('stated'), `"key":${ID},"value":{"id":${ID},`)
-    const earlier = await (await fetch(`${broker.controlsUrl}/topics/stated/messages?format=typed-records`)).json()
-    t.match(earlier, [{ decoded: `[{"$bigint":"${ID}"},{"id":{"$bigint":"${ID}"},"fax":""}]` }])
   }
 })
 

@@ -35,7 +35,7 @@ export function scrubReport({ brokers, nodes, unchecked }: ClusterScrub) {
     file: total(nodes, ({ first, last }) => last.scrub.repairedFiles - first.scrub.repairedFiles),
   })
   const left = total(nodes, ({ last }) => unrepairedIn(last))
-  const lost = total(nodes, ({ last }) => last.lost?.length ?? 0)
+  const lost = total(nodes, ({ last }) => last.lost.length)
   const remains = [left > 0 && `${withCommas(left)} still damaged`, lost > 0 && `${withCommas(lost)} lost`].filter(
     Boolean,
   )
@@ -57,7 +57,7 @@ export function scrubReport({ brokers, nodes, unchecked }: ClusterScrub) {
 
 function omissionLines(nodes: readonly NodeScrub[]): string[] {
   const omissions = nodes
-    .flatMap(({ last }) => last.comparisons ?? [])
+    .flatMap(({ last }) => last.comparisons)
     .flatMap((one) => one.omissions.map((reason) => ({ reason, name: partitionKey(one) })))
   return Array.from(
     groupBy(omissions, ({ reason }) => reason),
@@ -83,7 +83,7 @@ const offsets = (start: number, end: number, [one, many]: readonly [string, stri
     : `offsets ${withCommas(start)} to ${withCommas(end - 1)} ${many}`
 
 function damageLines(node: NodeScrub, name: string): string[] {
-  const { scrub, hiddenDamage, lost = [] } = node.last
+  const { scrub, hiddenDamage, lost } = node.last
   const ranges = repairsOf(node).flatMap(({ log, added }) =>
     [
       ...(added > 0 ? log.lastRepairs.slice(-added) : []).map(
@@ -99,7 +99,7 @@ function damageLines(node: NodeScrub, name: string): string[] {
     ranges.push(
       `${partitionKey(one)} on ${name}: ${offsets(one.start, one.end, ['was', 'were'])} gone at the start; lost`,
     )
-  for (const one of node.last.comparisons ?? [])
+  for (const one of node.last.comparisons)
     for (const { start, end, others } of one.differences)
       ranges.push(
         `${partitionKey(one)} on ${name}: ${offsets(start, end, ['differs', 'differ'])} from broker ${listed(others)}; no majority decides, so nothing was changed`,

@@ -43,7 +43,7 @@ export const STATE = [
       )
       const all = [...findings, ...nodes.flatMap(unrepairedDamage), ...sickNodes(nodes)]
       const troubles = all.map(({ kind, severity, summary }) => ({ kind, severity, summary }))
-      const steppedBack = nodes.flatMap(({ health }) => health?.steppedBack ?? [])[0]?.brokerId ?? null
+      const steppedBack = nodes.flatMap(({ health }) => health.steppedBack ?? [])[0]?.brokerId ?? null
       // A cluster that cannot report damage at all, such as Apache Kafka, is not in doubt for that.
       return {
         brokers,

@@ -14,14 +14,7 @@ import { NO_FORMATS, PARTS, type StatedFormats, type StatedTopic, statedOf } fro
 import type { ChaosTimeline } from '../chaos-timeline.ts'
 import type { EventSelection, ProducedRecord, RunningNode, StoredMessage, TestControls } from '../controls.ts'
 import { memberOf } from '../members.ts'
-import {
-  bigintJsonOf,
-  decodedJsonOf,
-  httpPartsJsonOf,
-  partsJsonOf,
-  recordJsonOf,
-  textJsonOf,
-} from '../remote/message-json.ts'
+import { decodedJsonOf, httpPartsJsonOf, partsJsonOf, recordJsonOf, textJsonOf } from '../remote/message-json.ts'
 import type { TopicSettings } from '../typed-topic.ts'
 import type { MessagePages, PagedReads, PageOptions } from '../waits/message-waits.ts'
 import { CHAOS_ROUTES, type HttpChaos } from './chaos-routes.ts'
@@ -93,7 +86,7 @@ const READ_FIELDS = {
   latest: optional('boolean', 'Only the newest record of each key in each partition, without deleted keys.'),
   format: optional(
     'string',
-    "text (the default); records for all headers, and bytes as base64; decoded for JSON, by the topic's formats and the schema registry. The packages for tests use the formats that end with parts; decoded-records and typed-records serve their earlier releases.",
+    "text (the default); records for all headers, and bytes as base64; decoded for JSON, by the topic's formats and the schema registry. The packages for tests use the formats that end with parts.",
   ),
 }
 
@@ -119,8 +112,6 @@ const MESSAGE_FORMATS: Readonly<Record<string, MessageFormat>> = {
   'typed-key-parts': ['typed-key', partsJsonOf],
   'typed-value-parts': ['typed-value', partsJsonOf],
   'typed-none-parts': ['typed-none', partsJsonOf],
-  'decoded-records': ['schemas', bigintJsonOf],
-  'typed-records': ['typed', bigintJsonOf],
 }
 
 function readingOf(format = 'text'): Pick<PageOptions, 'decode' | 'logsNotes'> {

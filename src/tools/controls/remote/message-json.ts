@@ -2,7 +2,7 @@
 import type { DecodedRecord } from '../../../../protocol/records/record.ts'
 import { JsonText } from '../../../base/json/value.ts'
 import { decodedMessage, messageOf } from '../../records/messages.ts'
-import { dataOf, jsonForHttp, type ReadPart, type ReadParts } from '../../records/read-parts.ts'
+import { jsonForHttp, type ReadPart, type ReadParts } from '../../records/read-parts.ts'
 import { fromRecordJson, type RecordJson, toRecordJson } from '../../records/record-json.ts'
 import { PARTS } from '../../records/stated-formats.ts'
 import type { StoredMessage } from '../controls.ts'
@@ -34,15 +34,6 @@ export function httpPartsJsonOf(message: StoredMessage, { key, value }: ReadPart
   const forHttp = (part: ReadPart | undefined) => part && { ...part, json: jsonForHttp(part) }
   return partsJsonOf(message, { key: forHttp(key), value: forHttp(value) })
 }
-
-/** What `connect` of earlier releases reads. */
-export const bigintJsonOf = (message: StoredMessage, parts: ReadParts) => ({
-  ...recordJsonOf(message),
-  decoded: JSON.stringify(
-    PARTS.map((part) => (parts[part] ? dataOf(parts[part]) : message[part])),
-    (_, value) => (typeof value === 'bigint' ? { $bigint: String(value) } : value),
-  ),
-})
 
 /** Takes the result of `recordJsonOf` or `partsJsonOf`. */
 export function messageFromJson({ parts, ...json }: RecordJson & { parts?: ReadParts }): StoredMessage {

@@ -13,22 +13,20 @@ const named = (nodes: readonly Node[]): string =>
 
 /** Finds nodes that ignore the cluster's ACLs, and settings of the authorizer that differ between nodes. */
 export function differingAuthorizers(reports: readonly DamageEvidence[]): Finding[] {
-  const nodes = reports.flatMap(({ nodeId: id, setup }) => (setup?.authorizer ? { ...setup.authorizer, id } : []))
+  const nodes = reports.map(({ nodeId: id, setup }) => ({ ...setup.authorizer, id }))
   const guarded = nodes.filter(({ isOn }) => isOn)
   const open = nodes.filter(({ isOn, hasAcls }) => !isOn && hasAcls)
-  // A node of an earlier release does not say whether it has an authorizer, and must not stop its own upgrade.
-  const isNote = guarded.length === 0
   return [
-    ...(open.length === 0 ? [] : [ignoredAcls(open, isNote, isNote && nodes.length === reports.length)]),
+    ...(open.length === 0 ? [] : [ignoredAcls(open, guarded.length === 0)]),
     ...differing(guarded, 'super.users', ({ superUsers }) => superUsers.join(';') || 'none'),
     ...differing(guarded, 'allow.everyone.if.no.acl.found', ({ allowsUnlisted }) => String(allowsUnlisted)),
   ]
 }
 
-const ignoredAcls = (open: readonly Node[], isNote: boolean, isOffEverywhere: boolean): Finding => ({
+const ignoredAcls = (open: readonly Node[], isOffEverywhere: boolean): Finding => ({
   ...BASE,
   key: ['authorizer.class.name'],
-  isNote,
+  isNote: isOffEverywhere,
   summary: isOffEverywhere
     ? 'The cluster stores ACLs, but no node has authorizer.class.name, so they have no effect.'
     : `The cluster has ACLs, but authorizer.class.name is missing on ${named(open)}.`,

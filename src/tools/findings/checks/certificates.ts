@@ -11,7 +11,7 @@ const isEnding = ({ validFromMs, validToMs, leftMs }: CertificateEvidence): bool
 /** Finds nodes with a certificate that has expired, or soon will. */
 export const expiringCertificates = (nodes: readonly DamageEvidence[]): Finding[] =>
   nodes.flatMap(({ nodeId, health }): Finding | [] => {
-    const ending = (health?.certificates ?? []).filter(isEnding)
+    const ending = (health.certificates ?? []).filter(isEnding)
     if (ending.length === 0) return []
     const leftMs = Math.min(...ending.map((certificate) => certificate.leftMs))
     return {

@@ -3,7 +3,7 @@ import { acceptLossCommand, type ClusterCommands, dumpLogCommand } from '../../.
 import { groupBy } from '../../../base/group-by.ts'
 import { NotOffered } from '../../client/client-error.ts'
 import { NO_DAMAGE_REPORT, silenceOf } from '../../client/damage.ts'
-import { observationsOf } from '../../client/observations.ts'
+import { observationsOf, ofOtherRelease } from '../../client/observations.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
@@ -66,9 +66,11 @@ async function gather(survey: Survey): Promise<DamageEvidence[]> {
   const voters = state.voters.filter((id) => !state.answering.includes(id) && mayRun(id))
   if (voters.length > 0 && answers.length > 0) answers.push(...(await ask(answers[0]!.nodeId, voters)))
   return answers.flatMap((one) => {
-    if (!('failure' in one)) return one
     // Without a quorum, silent voters are expected, and `no-quorum` reports them.
-    if (state.controllerId !== null) unchecked.add(`Damage on node ${one.nodeId}`, silenceOf(one))
+    if ('failure' in one && state.controllerId === null) return []
+    const error = 'failure' in one ? silenceOf(one) : ofOtherRelease(one.nodeId, one)
+    if (error === undefined) return one as DamageEvidence
+    unchecked.add(`Damage on node ${one.nodeId}`, error)
     return []
   })
 }
@@ -113,7 +115,7 @@ const damagedLogs = ({ nodeId, logs }: DamageEvidence, survey: Survey): Finding[
     }
   })
 
-const differingReplicas = ({ nodeId, comparisons = [] }: DamageEvidence, commands: ClusterCommands): Finding[] =>
+const differingReplicas = ({ nodeId, comparisons }: DamageEvidence, commands: ClusterCommands): Finding[] =>
   comparisons
     .filter(({ differences }) => differences.length > 0)
     .map(({ topic, partition, differences }) => ({
@@ -130,7 +132,7 @@ const differingReplicas = ({ nodeId, comparisons = [] }: DamageEvidence, command
       partition,
     }))
 
-const lostEnds = ({ nodeId, lost = [] }: DamageEvidence, commands: ClusterCommands): Finding[] =>
+const lostEnds = ({ nodeId, lost }: DamageEvidence, commands: ClusterCommands): Finding[] =>
   lost.map(({ topic, partition, start, end, file }) => ({
     kind: 'records-lost',
     severity: 'error',
@@ -231,8 +233,6 @@ function damagedMetadata({ nodeId, metadata }: DamageEvidence, commands: Cluster
 
 function abstainingVoter({ nodeId, abstention, recoverCommand }: DamageEvidence): Finding[] {
   if (abstention === undefined) return []
-  const how =
-    recoverCommand === undefined ? '' : ` with "${recoverCommand}", or the same on the one with the newest log`
   return [
     {
       kind: 'voter-abstains',
@@ -241,7 +241,7 @@ function abstainingVoter({ nodeId, abstention, recoverCommand }: DamageEvidence)
       evidence: [sentence(abstention)],
       advice:
         'Check that its volume is mounted, and start the other controllers. If most of them have lost their disks, ' +
-        `stop them and rebuild the quorum${how}. ${MANUAL}`,
+        `stop them and rebuild the quorum with "${recoverCommand}", or the same on the one with the newest log. ${MANUAL}`,
       nodeId,
     },
   ]

@@ -24,9 +24,7 @@ export async function growingLag(survey: Survey): Promise<Finding[]> {
         ({ groupId, activeSinceMs }) =>
           survey.nowMs - activeSinceMs >= STALL_MS && survey.groups.get(groupId)?.members.length,
       )
-      .flatMap(({ groupId, moving = [] }) =>
-        moving.map((one) => [`${partitionKey(one)} ${groupId}`, one.past] as const),
-      ),
+      .flatMap(({ groupId, moving }) => moving.map((one) => [`${partitionKey(one)} ${groupId}`, one.past] as const)),
   )
   if (pasts.size === 0) return []
   const trends = (await survey.offsets()).flatMap(

@@ -7,7 +7,7 @@ import { sentence } from '../words.ts'
 export const failingNames = (nodes: readonly DamageEvidence[], isAnyDown: boolean): Finding[] =>
   nodes.flatMap(({ nodeId, health }): Finding | [] => {
     // Docker and Kubernetes remove the name of a node that is down, so DNS is not the cause then.
-    const names = (health?.names ?? []).filter(({ problem }) => !isAnyDown || problem !== 'ENOTFOUND')
+    const names = health.names.filter(({ problem }) => !isAnyDown || problem !== 'ENOTFOUND')
     if (names.length === 0) return []
     return {
       kind: 'dns-failing',

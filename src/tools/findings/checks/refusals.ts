@@ -146,7 +146,7 @@ function isHarmful(
 function findingOf(series: readonly Refused[], times: number, { nowMs, client: { commands } }: Survey): Finding {
   const last = series.reduce((latest, one) => (one.lastMs > latest.lastMs ? one : latest))
   const { client, api, error, topic, groupId, transactionalId, message, denial, lastMs } = last
-  const { clientId, host, listener, user } = client
+  const { clientId, host, listener } = client
   const who = clientId === '' ? `A client on ${host === UNKNOWN_HOST ? 'an unknown host' : host}` : `Client ${clientId}`
   const what = api === LOGIN ? 'connection' : `${listed(series.map(({ api }) => api))} request`
   return {
@@ -160,8 +160,6 @@ function findingOf(series: readonly Refused[], times: number, { nowMs, client: {
     evidence: [
       `The brokers have refused ${count(times, what)} from ${listed(series.map(({ client }) => client.host))}, the last ${duration(nowMs - lastMs)} ago.`,
       ...(denial ? [`${denialText(denial)}.`] : []),
-      // A broker of an earlier release knows only this.
-      ...(!denial && isDenialError(error) ? [`The last user with this client id on ${host} was ${user}.`] : []),
       ...(denial || message === undefined ? [] : [sentence(message)]),
     ],
     advice: message?.includes(PROXY_HEADER_PROBLEM) ? NO_PROXY_PROTOCOL : adviceFor(error, message),

@@ -5,7 +5,7 @@ import { reassignments } from '../../client/cluster-info.ts'
 import { observationsOf } from '../../client/observations.ts'
 import { idsOf, liveQuorum } from '../../client/quorum-info.ts'
 import { marksIn, topicThrottles } from '../../client/throttles.ts'
-import { FINDING_KINDS, type Finding } from '../finding.ts'
+import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { listed, sentence } from '../words.ts'
 
@@ -14,9 +14,8 @@ const NEW_ADDRESS_MS = 5000
 
 /** Reports what the nodes have found themselves, once for all that say the same. */
 export function mismatches(nodes: readonly DamageEvidence[], { client }: Survey): Finding[] {
-  const all = nodes.flatMap(({ nodeId, setup }) => setup?.mismatches.map((one) => ({ ...one, nodeId })) ?? [])
-  const ofKnownKinds = all.filter(({ kind }) => FINDING_KINDS.includes(kind))
-  return Array.from(groupBy(ofKnownKinds, ({ summary }) => summary).values(), (same) => {
+  const all = nodes.flatMap(({ nodeId, setup }) => setup.mismatches.map((one) => ({ ...one, nodeId })))
+  return Array.from(groupBy(all, ({ summary }) => summary).values(), (same) => {
     const { kind, summary, advice, command } = same[0]!
     const ids = same.map(({ nodeId }) => nodeId).sort((one, other) => one - other)
     return {
@@ -37,7 +36,7 @@ export function mismatches(nodes: readonly DamageEvidence[], { client }: Survey)
 export function uncountedVoters(nodes: readonly DamageEvidence[], { state }: Survey): Finding[] {
   if (state.controllerId === null) return []
   return nodes
-    .filter(({ nodeId, setup }) => setup?.staticVoters.includes(nodeId) && !state.voters.includes(nodeId))
+    .filter(({ nodeId, setup }) => setup.staticVoters.includes(nodeId) && !state.voters.includes(nodeId))
     .map(({ nodeId, setup }) => ({
       kind: 'controller-not-voting',
       severity: 'warning',

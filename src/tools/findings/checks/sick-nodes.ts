@@ -6,13 +6,9 @@ import { duration, mebibytes, withCommas } from '../words.ts'
 const LASTING = { share: 0.5, forMs: 30_000 }
 
 /** Finds full and slow disks, and the broker that has stepped back. */
-export const sickNodes = (nodes: readonly DamageEvidence[]): Finding[] => [
+export const sickNodes = (nodes: readonly Pick<DamageEvidence, 'nodeId' | 'health'>[]): Finding[] => [
   ...nodes.flatMap(({ nodeId, health }) =>
-    (health?.disks ?? []).flatMap((disk) => [
-      ...fullDisk(nodeId, disk),
-      ...slowDisk(nodeId, disk),
-      ...diskBehind(nodeId, disk),
-    ]),
+    health.disks.flatMap((disk) => [...fullDisk(nodeId, disk), ...slowDisk(nodeId, disk), ...diskBehind(nodeId, disk)]),
   ),
   ...steppedBack(nodes),
 ]
@@ -72,8 +68,8 @@ function diskBehind(nodeId: number, { dir, pacing }: DiskEvidence): Finding[] {
 }
 
 /** Every broker knows who has stepped back, so that broker itself need not answer. */
-function steppedBack(nodes: readonly DamageEvidence[]): Finding[] {
-  const [found] = nodes.flatMap(({ health }) => health?.steppedBack ?? [])
+function steppedBack(nodes: readonly Pick<DamageEvidence, 'nodeId' | 'health'>[]): Finding[] {
+  const [found] = nodes.flatMap(({ health }) => health.steppedBack ?? [])
   if (found === undefined) return []
   const { brokerId: nodeId, reason } = found
   const suspect = reason === 'unreachable' ? 'the network to the inter-broker listener' : 'the disk'

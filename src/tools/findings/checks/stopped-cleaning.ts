@@ -10,7 +10,7 @@ export const stoppedCleaning = (node: DamageEvidence, commands: ClusterCommands)
   ...overwrittenConfigs(node, commands),
 ]
 
-function heldCleaning({ held = [] }: DamageEvidence, commands: ClusterCommands): Finding[] {
+function heldCleaning({ held }: DamageEvidence, commands: ClusterCommands): Finding[] {
   if (held.length === 0) return []
   const names = held.flatMap(({ topic, partitions }) => partitions.map((partition) => `${topic}-${partition}`))
   return [
@@ -29,7 +29,7 @@ function heldCleaning({ held = [] }: DamageEvidence, commands: ClusterCommands):
 const stoppedBy = (keys: readonly string[]): string =>
   keys.includes('retention.ms') ? 'retention and compaction' : 'compaction'
 
-function overwrittenConfigs({ overwritten = [] }: DamageEvidence, commands: ClusterCommands): Finding[] {
+function overwrittenConfigs({ overwritten }: DamageEvidence, commands: ClusterCommands): Finding[] {
   const [first] = overwritten
   if (first === undefined) return []
   const stopped = [...groupBy(overwritten, ({ keys }) => stoppedBy(keys))].map(

@@ -155,6 +155,7 @@ async function onFullDisks(
     const answer = await limit.attempt(() => observationsOf(client, id, 'damage'))
     const [report] =
       (nodes.includes(id) ? known(answer) : ifOffered(unchecked, `The disks of broker ${id}`, answer)) ?? []
+    // This command runs during upgrades, so it reads the reports of any release, and does not rely on their fields.
     const disks = report && 'health' in report ? report.health?.disks : undefined
     const dirs = disks?.flatMap(({ dir, isFull }) => (isFull ? dir : [])) ?? []
     return stored.filter(({ nodeId, dir, isFuture }) => nodeId === id && !isFuture && dirs.includes(dir))

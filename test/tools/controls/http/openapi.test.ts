@@ -1,18 +1,8 @@
 import t from 'tap'
 import { openApi } from '../../../../src/tools/controls/http/http-controls.ts'
-import { releasedLines } from '../../../released/releases.ts'
 import { start } from '../setup.ts'
 
 const { paths, components } = JSON.parse(JSON.stringify(openApi('1')))
-
-t.test('every HTTP route that an earlier release had still exists', async (t) => {
-  const routes = releasedLines('routes.txt')
-  t.ok(routes.length >= 27, 'the routes were found')
-  for (const route of routes) {
-    const [method, path] = route.split(' ') as [string, string]
-    t.ok(paths[path]?.[method.toLowerCase()], route)
-  }
-})
 
 t.test('HTTP responses have the fields that their OpenAPI schemas declare', async (t) => {
   const { broker, kafka } = await start(t, { a: 1 }, { controls: 0 })
