@@ -3,7 +3,7 @@
 import type { IncomingMessage } from 'node:http'
 import { isObject } from '../base/json/value.ts'
 import { ownLoopTurn } from '../base/system/loop-turns.ts'
-import { decodeTextFile } from '../base/text-file.ts'
+import { decodeTextFile, markedEncoding } from '../base/text-file.ts'
 import { type BodyLease, MAX_BODY_VALUES } from './body-budget.ts'
 import { JsonOutline, type LongList } from './json-outline.ts'
 import { HttpError } from './routes.ts'
@@ -103,7 +103,7 @@ function readBytes(incoming: IncomingMessage, maxBytes: number, lease: BodyLease
 async function asUtf8(chunks: Buffer[]): Promise<Buffer> {
   if (chunks.length > 1 || (chunks[0]?.length ?? 0) > TINY_BYTES) await ownLoopTurn()
   const bytes = Buffer.concat(chunks.splice(0))
-  return (bytes[0] ?? 0) >= 0xfe ? Buffer.from(orRefuse(() => decodeTextFile(bytes))) : bytes
+  return markedEncoding(bytes)?.startsWith('utf-16') ? Buffer.from(orRefuse(() => decodeTextFile(bytes))) : bytes
 }
 
 /** Returns the JSON text with each of the given arrays replaced by `[]`. */

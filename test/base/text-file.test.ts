@@ -1,9 +1,11 @@
+import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import t from 'tap'
 import { decodeTextFile } from '../../src/base/text-file.ts'
 
 const MARK = '\ufeff'
 const text = 'broker.rack=Überlingen ✓ 🚀\r\nname = "x"\n'
+const NOT_TEXT = /not text in UTF-8, or in UTF-16 with a byte-order mark/
 const utf16le = (value: string) => Buffer.from(value, 'utf16le')
 
 t.test('a file decodes to the same text in every encoding that editors write', async (t) => {
@@ -26,16 +28,17 @@ t.test('random text is decoded correctly from UTF-8, with or without a byte-orde
 
 t.test('text that is neither UTF-8 nor UTF-16 is rejected, unless the file format allows Latin-1', async (t) => {
   const bytes = Buffer.from('rack=Überlingen', 'latin1')
-  t.throws(() => decodeTextFile(bytes), /neither UTF-8 nor UTF-16 text; save it as UTF-8/)
+  t.throws(() => decodeTextFile(bytes), NOT_TEXT)
   t.equal(decodeTextFile(bytes, 'latin1'), 'rack=Überlingen')
-  const mixed = Buffer.concat([Buffer.from('# '), bytes, Buffer.from('\nrack=Überlingen\r\n')])
-  t.equal(decodeTextFile(mixed, 'latin1'), '# rack=Überlingen\nrack=Überlingen\r\n', 'line by line')
 })
 
-t.test('an unsupported encoding is rejected, and the error names the encoding', async (t) => {
-  const utf32 = Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0])
-  t.throws(() => decodeTextFile(utf32, 'latin1'), /UTF-32/)
-  t.throws(() => decodeTextFile(utf16le(text), 'latin1'), /NUL bytes, as UTF-16 text without a byte-order mark/)
-  t.throws(() => decodeTextFile(utf16le(MARK + text).subarray(0, -1), 'latin1'), /not valid UTF-16/, 'truncated')
-  t.throws(() => decodeTextFile(Buffer.from([0xef, 0xbb, 0xbf, 0xfc]), 'latin1'), /not valid UTF-8/)
+t.test('bytes that are no text in a supported encoding are rejected, also where Latin-1 is allowed', async (t) => {
+  const files = {
+    'UTF-32': Buffer.of(0xff, 0xfe, 0, 0, 0x61, 0, 0, 0),
+    'UTF-16 without a mark': utf16le('a=b'),
+    'truncated UTF-16': utf16le(MARK + text).subarray(0, -1),
+    'Latin-1 after the mark of UTF-8': Buffer.of(0xef, 0xbb, 0xbf, 0xfc),
+    gzip: gzipSync(text),
+  }
+  for (const [name, bytes] of Object.entries(files)) t.throws(() => decodeTextFile(bytes, 'latin1'), NOT_TEXT, name)
 })

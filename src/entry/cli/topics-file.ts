@@ -1,9 +1,8 @@
 // Reads the file of --topics: the option `topics` of the library, as JSON or YAML. It is loaded only for that flag.
-import { readFileSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parseDocument, visit } from 'yaml'
 import { isObject } from '../../base/json/value.ts'
-import { decodeTextFile } from '../../base/text-file.ts'
+import { MissingFile, readUserText } from '../../base/system/user-file.ts'
 import { ConfigError, type TopicToCreate } from '../../node/config/config-sources.ts'
 import type { TopicOptions } from '../library/option-types.ts'
 import { checkTopicOptions, listedTopic, topicToCreate } from '../library/topics-option.ts'
@@ -54,13 +53,10 @@ function topicsOf(content: unknown, folder: string): TopicToCreate[] {
 
 function read(file: string): string {
   try {
-    if (statSync(file).size > MAX_BYTES) throw new Error(`it has more than ${MAX_BYTES} bytes`)
-    return decodeTextFile(readFileSync(file))
+    return readUserText(file, { maxBytes: MAX_BYTES })
   } catch (cause) {
-    const { code, message } = cause as NodeJS.ErrnoException
-    throw new ConfigError(code === 'ENOENT' ? 'there is no such file; for a single topic, write --topic' : message, {
-      cause,
-    })
+    const hint = cause instanceof MissingFile ? '; for a single topic, write --topic' : ''
+    throw new ConfigError((cause as Error).message + hint, { cause })
   }
 }
 

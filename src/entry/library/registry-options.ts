@@ -1,20 +1,13 @@
 // Turns the library's `schemaRegistry` option into broker settings and a list of schemas to register. This module is
 // loaded only if a schema registry is started.
-import { readFileSync, statSync } from 'node:fs'
 import { isObject } from '../../base/json/value.ts'
-import { decodeTextFile } from '../../base/text-file.ts'
+import { readUserText } from '../../base/system/user-file.ts'
 import { ConfigError } from '../../node/config/config-sources.ts'
-import { MAX_SCHEMA_BYTES } from '../../registry/formats/limits.ts'
+import { MAX_SCHEMA_FILE_BYTES } from '../../registry/formats/limits.ts'
 import { schemaRequestOf } from '../../registry/rest/requests.ts'
 import type { StartSchema } from '../../registry/schema-files.ts'
 import { checkOptions } from './option-checks.ts'
 import type { Config, SchemaOptions, SchemaRegistryOptions } from './option-types.ts'
-
-/**
- * The size limit of a schema file. The limit leaves room for a file in UTF-16, which needs two bytes per character,
- * plus two bytes for the byte-order mark.
- */
-const MAX_FILE_BYTES = 2 * MAX_SCHEMA_BYTES + 2
 
 /**
  * Converts the `schemaRegistry` option to broker settings and a list of schemas to register. Throws a ConfigError if
@@ -61,8 +54,7 @@ export function startSchema(subject: string, given: string | SchemaOptions): Sta
 
 function readSchema(file: string): string {
   try {
-    if (statSync(file).size > MAX_FILE_BYTES) throw new Error(`a schema has at most ${MAX_SCHEMA_BYTES} bytes`)
-    return decodeTextFile(readFileSync(file))
+    return readUserText(file, { maxBytes: MAX_SCHEMA_FILE_BYTES })
   } catch (cause) {
     const isText = /^\s*[{["]|\n/.test(file)
     const problem = isText

@@ -1,6 +1,5 @@
-import { existsSync, readFileSync, statSync } from 'node:fs'
 import { parseJavaProperties } from '../../../protocol/checkpoint/java-properties.ts'
-import { decodeTextFile } from '../../base/text-file.ts'
+import { MissingFile, readUserText } from '../../base/system/user-file.ts'
 import { ConfigError } from './config-sources.ts'
 import { withoutStrayLines } from './stray-lines.ts'
 
@@ -38,21 +37,14 @@ export const readNodeConfig = (path: string): Record<'file' | 'environment', Rec
  * Reads a file whose path is given in a setting. If the file cannot be read, the thrown error gives only the reason,
  * such as "it is a directory". The caller must add the context.
  */
-export function readReferredFile(path: string): string {
-  const stat = statSync(path, { throwIfNoEntry: false })
-  if (stat === undefined) throw new Error('there is no such file')
-  // Tell the user if the path is a directory. That is a common mistake with Docker, which creates an empty directory
-  // when asked to mount a file that does not exist on the host.
-  if (!stat.isFile()) throw new Error(stat.isDirectory() ? 'it is a directory' : 'it is not a regular file')
-  if (stat.size > MAX_REFERRED_BYTES) throw new Error(`it has more than ${MAX_REFERRED_BYTES} bytes`)
-  return decodeTextFile(readFileSync(path), 'latin1')
-}
+export const readReferredFile = (path: string): string =>
+  readUserText(path, { maxBytes: MAX_REFERRED_BYTES, onlyRegular: true, otherwise: 'latin1' })
 
 function readConfig<T>(path: string, parse: (text: string) => T): T {
-  if (!existsSync(path)) throw new ConfigError(`The configuration file ${path} does not exist.`)
   try {
-    return parse(decodeTextFile(readFileSync(path), 'latin1'))
+    return parse(readUserText(path, { otherwise: 'latin1' }))
   } catch (cause) {
+    if (cause instanceof MissingFile) throw new ConfigError(`The configuration file ${path} does not exist.`)
     throw new ConfigError(`The configuration file ${path} cannot be read: ${(cause as Error).message}`, { cause })
   }
 }

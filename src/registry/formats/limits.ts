@@ -5,6 +5,8 @@
  * record in the `_schemas` topic.
  */
 export const MAX_SCHEMA_BYTES = 1_000_000
+/** Leaves room for UTF-16 and its byte-order mark. */
+export const MAX_SCHEMA_FILE_BYTES: number = 2 * MAX_SCHEMA_BYTES + 2
 export const MAX_REFERENCES = 200
 /** The maximum nesting depth of a schema or a value. */
 export const MAX_DEPTH = 200

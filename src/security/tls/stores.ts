@@ -1,6 +1,7 @@
 import type { X509Certificate } from 'node:crypto'
 import { join, resolve } from 'node:path'
 import type { Disk } from '../../base/disk.ts'
+import { readLimited } from '../../base/read-limited.ts'
 import { decodeTextFile } from '../../base/text-file.ts'
 import type { TlsConfig } from './config.ts'
 import { readPem } from './pem.ts'
@@ -138,8 +139,7 @@ export class StoreReader {
     // The check for an empty file also refuses devices and pipes, because they report size 0. Reading a device or a
     // pipe could block forever.
     if (stat.size === 0) throw new Error('it is empty')
-    if (stat.size > MAX_STORE_BYTES) throw new Error(`it has ${stat.size} bytes; a store may have ${MAX_STORE_BYTES}`)
-    return this.#disk.readFile(path)
+    return readLimited(this.#disk, path, MAX_STORE_BYTES)
   }
 
   #file(path: string, access: StoreAccess): StoreContent {

@@ -1,16 +1,14 @@
 // Reads the option `formats`, the flag --formats and ODRADEK_FORMATS. This module is loaded only if formats are given.
-import { type Dirent, readdirSync, readFileSync, statSync } from 'node:fs'
+import { type Dirent, readdirSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { parseExactJson } from '../../base/json/parse.ts'
-import { decodeTextFile } from '../../base/text-file.ts'
+import { MissingFile, readUserFile, readUserText } from '../../base/system/user-file.ts'
 import { ConfigError } from '../../node/config/config-sources.ts'
-import { MAX_SCHEMA_BYTES } from '../../registry/formats/limits.ts'
+import { MAX_SCHEMA_BYTES, MAX_SCHEMA_FILE_BYTES } from '../../registry/formats/limits.ts'
 import { SchemaError } from '../../registry/formats/schema.ts'
 import { FormatsError, readFormats } from '../records/read-formats.ts'
 import type { StatedFormats } from '../records/stated-formats.ts'
 
-/** Leaves room for UTF-16. */
-const MAX_TEXT_BYTES = 2 * MAX_SCHEMA_BYTES + 2
 /** A descriptor set has all files of a project, with their comments. */
 const MAX_FILE_BYTES = 32 * MAX_SCHEMA_BYTES
 const MAX_FOLDERS = 10_000
@@ -38,29 +36,17 @@ export function loadFormats(given: unknown, source: string, warn: (message: stri
   }
 }
 
-function read(path: string): string | undefined {
-  const bytes = readBytes(path)
+const read = (path: string) => ifPresent(path, () => readUserText(path, { maxBytes: MAX_SCHEMA_FILE_BYTES }))
+const readBytes = (path: string) => ifPresent(path, () => readUserFile(path, { maxBytes: MAX_FILE_BYTES }))
+
+function ifPresent<Content>(path: string, reader: () => Content): Content | undefined {
   try {
-    if (bytes && bytes.length > MAX_TEXT_BYTES) throw new Error(`it has more than ${MAX_SCHEMA_BYTES} bytes`)
-    return bytes && decodeTextFile(bytes)
+    return reader()
   } catch (cause) {
-    throw unreadable(path, cause)
+    if (cause instanceof MissingFile) return undefined
+    throw new SchemaError(`${path} cannot be read: ${(cause as Error).message}`, { cause })
   }
 }
-
-function readBytes(path: string): Buffer | undefined {
-  try {
-    if (statSync(path).size > MAX_FILE_BYTES) throw new Error(`it has more than ${MAX_FILE_BYTES} bytes`)
-    return readFileSync(path)
-  } catch (cause) {
-    const { code } = cause as NodeJS.ErrnoException
-    if (code === 'ENOENT' || code === 'ENOTDIR') return undefined
-    throw unreadable(path, cause)
-  }
-}
-
-const unreadable = (path: string, cause: unknown) =>
-  new SchemaError(`${path} cannot be read: ${(cause as Error).message}`, { cause })
 
 /** Links to folders, hidden folders and node_modules are left out. */
 function list(root: string, withSubfolders: boolean): string[] {

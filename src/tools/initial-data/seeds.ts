@@ -1,6 +1,5 @@
-import { readFileSync } from 'node:fs'
 import type { Logger } from '../../base/logger.ts'
-import { decodeTextFile } from '../../base/text-file.ts'
+import { readUserFile, readUserText } from '../../base/system/user-file.ts'
 import { isDeleted, type TopicConfig, topicConfig } from '../../log/topic-config.ts'
 import { ConfigError, type TopicToCreate } from '../../node/config/config-sources.ts'
 import { liftRetention } from '../local-cluster/cluster-admin.ts'
@@ -39,7 +38,7 @@ function givenRecords(topic: string, records: unknown): PlacedRecord[] {
 /** Reads a file of records in any encoding that editors use. `purpose` names the file in the ConfigError. */
 export function readRecordText(file: string, purpose: string): string {
   try {
-    return decodeTextFile(readFileSync(file))
+    return readUserText(file)
   } catch (cause) {
     throw new ConfigError(`the ${purpose} file ${file} cannot be read: ${(cause as Error).message}`, { cause })
   }
@@ -47,7 +46,7 @@ export function readRecordText(file: string, purpose: string): string {
 
 function readSeedFile(file: string): PlacedRecord[] {
   try {
-    return parseRecordFile(readFileSync(file), file)
+    return parseRecordFile(readUserFile(file), file)
   } catch (cause) {
     const { message } = cause as Error
     const text = cause instanceof RecordJsonError ? message : `the seed file ${file} cannot be read: ${message}`

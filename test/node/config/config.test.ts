@@ -197,6 +197,8 @@ t.test('a properties file is read correctly in each supported text encoding', as
     'Latin-1, as Java reads it': Buffer.from(text, 'latin1'),
     'UTF-8 with a byte-order mark': Buffer.from(mark + text),
     'UTF-16': Buffer.from(mark + text, 'utf16le'),
+    'UTF-16, big endian': Buffer.from(mark + text, 'utf16le').swap16(),
+    'line ends of old Macs, and none at the end': Buffer.from(text.replaceAll('\n', '').trimEnd()),
     'escapes of Java': Buffer.from(text.replace('Ü', '\\u00dc')),
   }
   for (const [name, bytes] of Object.entries(files)) {
@@ -206,7 +208,7 @@ t.test('a properties file is read correctly in each supported text encoding', as
   }
   const path = join(dir, 'unmarked.properties')
   writeFileSync(path, Buffer.from(text, 'utf16le'))
-  t.throws(() => readPropertiesFile(path), { name: 'ConfigError', message: /unmarked\.properties.*save it as UTF-8/ })
+  t.throws(() => readPropertiesFile(path), { name: 'ConfigError', message: /unmarked\.properties.*not text in UTF-8/ })
 })
 
 t.test('the error for a missing properties file names the path of the file', async (t) => {

@@ -86,7 +86,7 @@ t.test('the error for an unusable JAAS file gives the file, the line and the rea
     [`KafkaServer {\n${PLAIN} user_a="$\{hush}";\n};`, /line 2: a value refers to a system property/],
     ['KafkaServer {};\nKafkaServer {};', /line 2: there is a second section KafkaServer/],
     [`${PLAIN} user_a="hush";`, /line 1: expected a section/],
-    [Buffer.from(TEXT, 'utf16le'), /save it as UTF-8/],
+    [Buffer.from(TEXT, 'utf16le'), /not text in UTF-8/],
     [`KafkaClient { ${PLAIN}; };`, /has no section inside.KafkaServer or KafkaServer/],
     [`KafkaServer { ${SCRAM}; };`, /lacks .*PlainLoginModule, which mechanism PLAIN needs/],
     [`KafkaServer { ${PLAIN}; ${SCRAM}; };`, /needs the options username and password/],

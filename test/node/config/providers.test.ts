@@ -84,7 +84,7 @@ t.test(
       [reference('file', join(dir, 'missing'), 'store'), /missing cannot be read: there is no such file/],
       [reference('file', allowed, 'store'), /allowed cannot be read: it is a directory/],
       [reference('file', join(allowed, 'plain'), 'other'), /plain has no key other/],
-      [reference('file', join(allowed, 'unmarked'), 'store'), /unmarked cannot be read: .* save it as UTF-8/],
+      [reference('file', join(allowed, 'unmarked'), 'store'), /unmarked cannot be read: .* not text in UTF-8/],
       [reference('file', 'store'), /needs the path of a properties file/],
       [reference('dir', allowed, '../allowed-not/password'), /the name of a file in that directory/],
       [reference('dir', outside, 'password'), /outside the provider's allowed.paths/],

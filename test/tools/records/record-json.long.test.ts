@@ -114,7 +114,7 @@ t.test(
     }
     t.throws(() => read('[{"value":1},{}]'), { message: 'seed.jsonl, record 2: "value" is missing' })
     t.throws(() => read(Buffer.from('{"value":"ä"}', 'latin1')), {
-      message: 'seed.jsonl cannot be read: it is neither',
+      message: 'seed.jsonl cannot be read: it is not text in UTF-8',
     })
   },
 )

@@ -1,11 +1,10 @@
-import { readFileSync } from 'node:fs'
-import { decodeTextFile } from '../../../base/text-file.ts'
+import { readUserText } from '../../../base/system/user-file.ts'
 import { CommandError } from './command-error.ts'
 
 /** Reads a text file named by the user. Throws a CommandError if the file cannot be read. */
-export function readTextFile(path: string): string {
+export function readTextFile(path: string, maxBytes = Infinity): string {
   try {
-    return decodeTextFile(readFileSync(path))
+    return readUserText(path, { maxBytes })
   } catch (error) {
     throw new CommandError(`${path} cannot be read: ${(error as Error).message}`)
   }

@@ -1,5 +1,6 @@
-import { chmodSync, existsSync, readFileSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, readFileSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import type { Argv } from 'yargs'
+import { markedEncoding } from '../../../base/text-file.ts'
 import { type ArgumentsOf, command } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
 import { writeOut } from '../common/standard-output.ts'
@@ -31,9 +32,7 @@ export const composeCommand = command(
 async function compose({ file, write, image }: ArgumentsOf<typeof composeOptions>): Promise<void> {
   const { YamlFile } = await import('./yaml-file.ts')
   const { Conversion } = await import('../../docker/compose/convert.ts')
-  if (existsSync(file) && statSync(file).size > MAX_FILE_BYTES)
-    throw new CommandError(`${file} is larger than 1 MiB, the limit for a compose file.`)
-  const text = readTextFile(file)
+  const text = readTextFile(file, MAX_FILE_BYTES)
   const yaml = new YamlFile(file, text.replaceAll('\r\n', '\n'))
   const content = yaml.read()
   const conversion = new Conversion(content, image)
@@ -55,10 +54,10 @@ async function compose({ file, write, image }: ArgumentsOf<typeof composeOptions
 
 /** Encodes text with the encoding and the byte-order mark of the original file. */
 function encodedLike(original: Buffer, text: string): Buffer {
-  const start = original.toString('hex', 0, 3)
-  if (start.startsWith('fffe')) return Buffer.from(`\ufeff${text}`, 'utf16le')
-  if (start.startsWith('feff')) return Buffer.from(`\ufeff${text}`, 'utf16le').swap16()
-  return Buffer.from(start === 'efbbbf' ? `\ufeff${text}` : text)
+  const encoding = markedEncoding(original)
+  if (encoding === undefined) return Buffer.from(text)
+  const marked = Buffer.from(`\ufeff${text}`, encoding === 'utf-8' ? 'utf8' : 'utf16le')
+  return encoding === 'utf-16be' ? marked.swap16() : marked
 }
 
 /**

@@ -1,3 +1,4 @@
+import { markedEncoding, textDecoder } from '../../../base/text-file.ts'
 import { CommandError } from '../common/command-error.ts'
 
 const LF = 0x0a
@@ -8,15 +9,13 @@ export const MAX_RECORD_BYTES: number = 100 * 1024 * 1024
  * How much input is examined to detect the line ending. If these bytes contain a CR but no LF, the line ending is CR.
  */
 const FIRST_LINE_BYTES = 16 * 1024 * 1024
-/** The number of bytes at the start of the input that are examined to detect its encoding. */
-const SAMPLE_BYTES = 4096
 
 type Chunks = AsyncIterable<Buffer>
 
 /**
  * Splits standard input into lines, without their line ends (LF or CRLF; CR if the input has no LF). A byte-order mark
  * is stripped, and UTF-16 is converted to UTF-8. Other bytes pass through unchanged.
- * @throws CommandError for an overlong line, for UTF-32, and for UTF-16 that is invalid or has no byte-order mark
+ * @throws CommandError for an overlong line, and for invalid UTF-16
  */
 export async function* linesOf(stream: Chunks): AsyncGenerator<Buffer[], void, void> {
   let lineEnd: number | undefined
@@ -63,9 +62,9 @@ async function* withoutMark(stream: Chunks): Chunks {
       continue
     }
     start = Buffer.concat([start, chunk])
-    // Collect four bytes before detecting the encoding, since a byte-order mark can be that long. If a newline arrives
+    // Collect three bytes before detecting the encoding, since a byte-order mark can be that long. If a newline arrives
     // sooner, go ahead, so that a short first line is not delayed.
-    if (start.length < 4 && !start.includes(LF)) continue
+    if (start.length < 3 && !start.includes(LF)) continue
     decode = decoderOf(start)
     yield decode(start)
   }
@@ -73,34 +72,15 @@ async function* withoutMark(stream: Chunks): Chunks {
 }
 
 function decoderOf(start: Buffer): Decode {
-  const mark = start.toString('hex', 0, 4)
-  if (mark === 'fffe0000' || mark === '0000feff') throw unreadable('it is UTF-32 text; save it as UTF-8')
-  if (mark.startsWith('fffe')) return utf16Decoder('utf-16le')
-  if (mark.startsWith('feff')) return utf16Decoder('utf-16be')
-  if (isUnmarkedUtf16(start.subarray(0, SAMPLE_BYTES)))
-    throw unreadable('it is UTF-16 text without a byte-order mark; save it as UTF-8')
-  const markBytes = mark.startsWith('efbbbf') ? 3 : 0
-  return (chunk) => (chunk === start ? chunk.subarray(markBytes) : chunk)
-}
-
-function utf16Decoder(encoding: string): Decode {
-  const decoder = new TextDecoder(encoding, { fatal: true })
-  return (chunk, isLast) => {
+  const encoding = markedEncoding(start)
+  if (encoding === undefined) return (chunk) => chunk
+  if (encoding === 'utf-8') return (chunk) => (chunk === start ? chunk.subarray(3) : chunk)
+  const decode = textDecoder(encoding)
+  return (chunk, isLast = false) => {
     try {
-      return Buffer.from(decoder.decode(chunk, { stream: !isLast }))
-    } catch {
-      throw unreadable('its byte-order mark says UTF-16, but it is not valid UTF-16; save it as UTF-8')
+      return Buffer.from(decode(chunk, isLast))
+    } catch (error) {
+      throw unreadable((error as Error).message)
     }
   }
-}
-
-/**
- * Returns whether the sample looks like UTF-16 without a byte-order mark. When decoded as UTF-16, the sample must
- * contain a line break and consist mostly of ASCII characters.
- */
-function isUnmarkedUtf16(sample: Buffer): boolean {
-  const units = Buffer.from(sample.subarray(0, sample.length & ~1))
-  return [units.toString('utf16le'), units.swap16().toString('utf16le')].some(
-    (text) => /[\r\n]/.test(text) && /\w/.test(text) && text.replace(/[^\t\r\n -~]/g, '').length > text.length / 2,
-  )
 }

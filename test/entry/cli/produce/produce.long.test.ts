@@ -91,7 +91,10 @@ t.test('command-line tools against a running broker', async (t) => {
       t.strictSame(await odradek(`produce text-${index} -K \\t`, input), { code: 0, stdout: '', stderr: '' })
       t.equal(await printed(`consume text-${index} -e -K =`), 'k=ä\nl=b\n')
     }
-    t.match(await odradek('produce small', utf16.subarray(2)), { code: 1, stderr: /UTF-16 text without a byte-order/ })
+    t.match(await odradek('produce small', utf16.subarray(0, -1)), {
+      code: 1,
+      stderr: /not text in UTF-8, or in UTF-16/,
+    })
   })
 
   t.test(

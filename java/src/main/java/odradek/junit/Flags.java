@@ -5,6 +5,8 @@ import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringReader;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,12 +63,19 @@ final class Flags {
         if (location.isEmpty()) return;
         try (var input = open(location)) {
             if (input == null) throw new IOException("there is no such file or resource");
-            var bytes = input.readAllBytes();
-            var isUtf16 = bytes.length > 0 && (bytes[0] & 0xfe) == 0xfe;
-            var text = new String(bytes, isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
-            settings.load(new StringReader(text.replaceFirst("^\uFEFF", "")));
+            settings.load(new StringReader(decode(input.readAllBytes())));
         } catch (IOException error) {
             throw new OdradekException("brokerPropertiesLocation: cannot read " + location + ": " + error, error);
+        }
+    }
+
+    /** Takes the encodings that the broker takes: UTF-16 with a byte-order mark, UTF-8, or else Latin-1. */
+    private static String decode(byte[] bytes) {
+        if (bytes.length > 0 && (bytes[0] & 0xfe) == 0xfe) return new String(bytes, StandardCharsets.UTF_16);
+        try {
+            return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString().replaceFirst("^\uFEFF", "");
+        } catch (CharacterCodingException notUtf8) {
+            return new String(bytes, StandardCharsets.ISO_8859_1);
         }
     }
 

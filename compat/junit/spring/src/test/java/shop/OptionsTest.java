@@ -41,6 +41,7 @@ class OptionsTest {
             var config = admin.describeConfigs(List.of(node)).all().get().get(node);
             assertEquals("2", config.get("log.retention.hours").value());
             assertEquals("false", config.get("auto.create.topics.enable").value());
+            assertEquals("\u00dcberlingen", config.get("broker.rack").value());
             assertFalse(Files.exists(Path.of("target/kafka")));
         }
     }
