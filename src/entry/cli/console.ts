@@ -6,6 +6,7 @@ import { DEFAULT_CONSOLE_PORT } from '../../node/config/console.ts'
 import { type Registry, remoteRegistry } from '../../tools/console/registry.ts'
 import { type ArgumentsOf, command } from './common/command.ts'
 import { CommandError } from './common/command-error.ts'
+import { keepAlive } from './common/keep-alive.ts'
 import { bootstrapServer } from './common/options.ts'
 import { stopSignal } from './common/stop-signal.ts'
 import { parseServers, withClient } from './common/with-client.ts'
@@ -13,7 +14,6 @@ import { formatsOption, statedFormatsOf } from './formats-option.ts'
 import { type RegistryArguments, registryClient, registryOptions } from './registry-options.ts'
 
 const PASSWORD = 'ODRADEK_CONSOLE_PASSWORD'
-const KEEP_ALIVE_MS = 3_600_000
 
 const options = (yargs: Argv) =>
   yargs
@@ -80,9 +80,7 @@ async function serve(args: ArgumentsOf<typeof options>): Promise<void> {
     controlled: undefined,
   })
   process.stdout.write(`console: ${url}${token ? `/#/?token=${token}` : ''}\n`)
-  // The console's HTTP server and its timers do not keep the process alive. Without this interval, the process could
-  // exit before it receives a signal.
-  const keepAlive = setInterval(() => {}, KEEP_ALIVE_MS)
+  const release = keepAlive()
   // Try to reach the cluster once. A failure is only a warning, because under Docker Compose the cluster may start
   // later than the console. With --login, skip this check, because there are no credentials until a user logs in.
   if (login === undefined)
@@ -90,7 +88,7 @@ async function serve(args: ArgumentsOf<typeof options>): Promise<void> {
       process.stderr.write(`${error.message}\nThe console keeps trying.\n`),
     )
   await stop.received
-  clearInterval(keepAlive)
+  release()
   await close()
 }
 

@@ -10,7 +10,7 @@ import { runCommand, wordsOf } from '../../entry/cli/command.ts'
 import { Reader } from '../../released/reader.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
 import { until } from '../../until.ts'
-import { startBrokerProcess } from '../broker-process.ts'
+import { run, startBrokerProcess } from '../broker-process.ts'
 import { copyRunning, filesIn } from './mishaps.ts'
 
 /** For a sweep, set MISHAPS to the number of directories. */
@@ -110,7 +110,7 @@ t.test('no reader passes a loss or gets an aborted record, until the printed com
   t.setTimeout(120_000 + RUNS * 5000)
   const dir = join(home, 'tried')
   let commands = 0
-  for (const [run, drawn] of fc.sample(damages, RUNS).entries()) {
+  for (const [round, drawn] of fc.sample(damages, RUNS).entries()) {
     rmSync(dir, { recursive: true, force: true })
     cpSync(copies[drawn.copy], dir, { recursive: true })
     const title = `${drawn.copy}: ${damage(dir, drawn)}`
@@ -134,9 +134,9 @@ t.test('no reader passes a loss or gets an aborted record, until the printed com
     if (command !== undefined) {
       commands++
       await until(() => filesIn(dir).some((name) => name.endsWith('unanswered-replicas')))
-      if (run % 2 === 0) await broker.stop()
+      if (round % 2 === 0) await broker.stop()
       t.match(await runCommand(command), { code: 0 }, `${title}; the command`)
-      if (run % 2 === 0) broker = await start(dir)
+      if (round % 2 === 0) broker = await start(dir)
       const plain = (values: string[] = []) => values.filter((value) => value.includes('plain'))
       t.strictSame(plain(await read(broker)), [...plain(intact), '<plain 99>'], `${title}; no transaction stays open`)
     }
@@ -204,7 +204,7 @@ for (const isRunning of [true, false]) {
         stdout: 'untouched\n',
       })
       if (!isRunning) await stop()
-      t.match(await runCommand(wordsOf([...printed][0]!)), { code: 0, stdout: /are given up\n.*are given up\n/ })
+      t.match(await run(wordsOf([...printed][0]!)), { code: 0, stdout: /are given up\n.*are given up\n/ })
       await stop()
       await using broker = await start(dir)
       await broker.produce('orders', ['<plain 99>'])

@@ -8,13 +8,13 @@ import { withNearestTopic } from '../../../tools/client/missing-topic.ts'
 import { hasTimedOut, isPassing, isUnreachable } from '../../../tools/client/retry.ts'
 import { CommandError } from './command-error.ts'
 import { ControllerWatch, lacksMajority, type Outage } from './controller-watch.ts'
+import { keepAlive } from './keep-alive.ts'
 import type { Bootstrap } from './options.ts'
 import { warn } from './progress.ts'
 
 const SOFTWARE = { name: 'odradek', version: VERSION }
 /** Shown when a broker hangs up without answering. SASL listeners do that to clients that do not log in. */
 const SASL_HINT = 'If this listener uses SASL, give --command-config.'
-const KEEP_ALIVE_MS = 3_600_000
 /** Voters that do not answer may only be slow, so a command waits this long for them to elect a leader. */
 const SILENT_VOTERS_MS = 3500
 
@@ -41,9 +41,8 @@ export async function withClient<T>(
   }
   const onRequest = clientId === DOCTOR_CLIENT_ID ? undefined : watch.onRequest
   const options = { ...shared, clientId, timeoutMs, reach, retry, slabs, closedHint, onStalled, onRequest }
-  // The client's own timers do not keep the process running. Without this interval, the process would exit while the
-  // client waits for a retry and has no open connection.
-  const keepAlive = setInterval(() => {}, KEEP_ALIVE_MS)
+  // The client may wait for a retry while it has no open connection.
+  const release = keepAlive()
   let client: Client | undefined
   try {
     client = await Client.connect(system, addresses, options)
@@ -59,7 +58,7 @@ export async function withClient<T>(
       )
     throw client ? await withNearestTopic(client, error) : error
   } finally {
-    clearInterval(keepAlive)
+    release()
     watch.close()
     await client?.close()
   }

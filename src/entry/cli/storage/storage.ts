@@ -19,6 +19,7 @@ import { recoverStorage } from '../../../node/storage/recover-storage.ts'
 import { type ArgumentsOf, command, commandGroup } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
 import { jsonLine, jsonOption } from '../common/json.ts'
+import { keepAlive } from '../common/keep-alive.ts'
 import { warn } from '../common/progress.ts'
 import { resumeCleaningCommand } from './resume-cleaning.ts'
 import { tieredCommands } from './tiered.ts'
@@ -105,7 +106,8 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`)
 
 function acceptLoss(options: ArgumentsOf<typeof lossOptions>): Promise<void> {
   const { execute, topic, partition, force } = options
-  return acceptStorageLoss(createSystem(), { config: settingsOf(options), execute, topic, partition, force, print })
+  const config = settingsOf(options)
+  return acceptStorageLoss(createSystem(), { config, execute, topic, partition, force, print }).finally(keepAlive())
 }
 
 function recover(options: ArgumentsOf<typeof recoverOptions>): void {
