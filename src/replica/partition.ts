@@ -378,14 +378,22 @@ export class Partition {
     this.#state = 'leader'
     this.#leaderState ??= new LeaderState(this, this.#context)
     if (newEpoch || !wasLeader) {
-      if (this.#replicas.length === 1 && !this.log.isTiered && this.log.repair.keepLostEnd())
-        this.#ackableEnd = this.log.logEndOffset
+      if (this.#replicas.length === 1 && !this.log.isTiered) this.#keepFormerOffsets()
       this.#epochStartOffset = this.log.logEndOffset
       this.log.assignEpoch(this.#leaderEpoch, this.#epochStartOffset)
       this.log.damage.losses.noteLeading(this.#epochStartOffset)
     }
     this.#leaderState.updateReplicas(newEpoch)
     this.#leaderState.advanceHighWatermark()
+  }
+
+  /** The only replica gives no offset out again. Those that were deleted before its files went missing are no loss. */
+  #keepFormerOffsets(): void {
+    const { log } = this
+    const [end, formerStart] = [log.logEndOffset, log.damage.losses.former?.start ?? 0]
+    if (end === 0 && formerStart > 0) log.truncateFullyAndStartAt(formerStart)
+    log.repair.keepLostEnd()
+    if (log.logEndOffset > end) this.#ackableEnd = log.logEndOffset
   }
 
   #becomeFollower(): void {

@@ -16,7 +16,7 @@ export class StubLog {
   epochs: [number, number][] = []
   compaction = {}
   damage = { losses: { noteLeading() {} } }
-  repair = { keepLostEnd: () => false }
+  repair = { keepLostEnd() {} }
 
   assignEpoch(epoch: number, startOffset: number): void {
     this.epochs.push([epoch, startOffset])

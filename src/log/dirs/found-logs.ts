@@ -1,3 +1,4 @@
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { DiskError } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
@@ -43,8 +44,8 @@ export class FoundLogs {
   readonly #host: Host
   readonly #table: LogTable
   #hasLostRecords = false
-  /** The committed ends of the logs whose directories were gone at the start, by name and topic id. */
-  readonly #formerEnds = new Map<string, number>()
+  /** The committed offsets of the logs whose directories were gone at the start, by name and topic id. */
+  readonly #formerOffsets = new Map<string, Offsets>()
 
   constructor(host: Host) {
     this.#host = host
@@ -55,8 +56,8 @@ export class FoundLogs {
     return this.#hasLostRecords
   }
 
-  formerEnd(name: string, topicId: string): number | undefined {
-    return this.#formerEnds.get(`${name} ${topicId}`)
+  formerOffsets(name: string, topicId: string): Offsets | undefined {
+    return this.#formerOffsets.get(`${name} ${topicId}`)
   }
 
   load(): Promise<void> {
@@ -71,9 +72,9 @@ export class FoundLogs {
       onMissing: () => {
         this.#hasLostRecords = true
       },
-      onGone: (name, topicId, formerEnd) => {
-        this.#formerEnds.set(`${name} ${topicId}`, formerEnd)
-        this.#host.checkpoints.areHeld ||= formerEnd > 0 && topicId !== ZERO_UUID
+      onGone: (name, topicId, former) => {
+        this.#formerOffsets.set(`${name} ${topicId}`, former)
+        this.#host.checkpoints.areHeld ||= former.end > 0 && topicId !== ZERO_UUID
       },
       onDeleted: (dir) => this.#host.retired.removeLater(dir),
       onFailure: (dir, error) => this.#host.failDir(dir.path, error),
@@ -154,7 +155,7 @@ export class FoundLogs {
       ensureNameFree: (dir) => this.#host.creator.ensureNameFree(dir, { isRenamed: true }),
       retire: (log) => (log.logEndOffset > 0 ? this.#markStray([log]) : this.#host.retire(log, 'delete')),
       optionsOf: this.#host.optionsOf,
-      formerEnds: this.#formerEnds,
+      formerOffsets: this.#formerOffsets,
     }
     for (const stray of this.#host.strays.find()) {
       const topic = topicOf(stray)

@@ -1,3 +1,4 @@
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { type Disk, DiskError } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
@@ -41,8 +42,8 @@ export interface StoredLogsOptions {
   onLoaded(log: Log): void
   /** Called if a log had records at the last clean shutdown, and may be missing now. */
   onMissing(): void
-  /** Called for a log of this topic id that had committed records below `formerEnd`, and whose directory is gone. */
-  onGone(name: string, topicId: string, formerEnd: number): void
+  /** Called for a log of this topic id whose directory is gone. It has had no committed records outside of `former`. */
+  onGone(name: string, topicId: string, former: Offsets): void
   /** Called for each leftover directory of a log that was deleted before the broker restarted. */
   onDeleted(dir: string): void
   onFailure(dir: LogDir, error: DiskError): void
@@ -155,7 +156,7 @@ export function readFacts(disk: Disk, dir: StoredDir, { clean, hadTiering }: { c
     ...(compactions.has(key) && { compactedTo: compactions.get(key)! }),
     ...(highWatermarks.has(key) && { highWatermark: highWatermarks.get(key)! }),
   })
-  return { factsOf, hasCheckpoints, recoveryPoints, highWatermarks }
+  return { factsOf, hasCheckpoints, recoveryPoints, highWatermarks, logStarts }
 }
 
 /** An earlier copy of the checkpoint may have the start of a deleted topic, which all followers would take over. */
@@ -168,7 +169,7 @@ function readLogStarts(dir: StoredDir, disk: Disk): Map<string, number> {
 /** After a crash, the checkpoints may also list logs that were deleted or moved. */
 function findMissing(
   dir: LogDir,
-  { recoveryPoints, highWatermarks }: Record<'recoveryPoints' | 'highWatermarks', ReadonlyMap<string, number>>,
+  { recoveryPoints, highWatermarks, logStarts }: Omit<ReturnType<typeof readFacts>, 'factsOf' | 'hasCheckpoints'>,
   found: readonly LogOptions[],
   { environment, onMissing, onGone }: FindOptions,
 ): void {
@@ -176,10 +177,15 @@ function findMissing(
   if (dir.clean && !dir.wasIntact('recoveryPoint')) onMissing()
   const present = new Set(found.map(partitionDirName))
   let ids: ReadonlyMap<string, string> | undefined
+  let idsOfStarts: typeof ids
   for (const [name, recoveryPoint] of recoveryPoints) {
     if (recoveryPoint === 0 || present.has(name)) continue
     ids ??= recordedTopicIds(dir.linesOf('topicId'))
-    onGone?.(name, ids.get(name) ?? ZERO_UUID, Math.min(recoveryPoint, highWatermarks.get(name) ?? 0))
+    idsOfStarts ??= recordedTopicIds(logStarts.size > 0 ? dir.linesOf('logStart') : [])
+    const topicId = ids.get(name) ?? ZERO_UUID
+    const end = Math.min(recoveryPoint, highWatermarks.get(name) ?? 0)
+    const start = idsOfStarts.get(name) === topicId ? Math.min(logStarts.get(name) ?? 0, end) : 0
+    onGone?.(name, topicId, { start, end })
     if (!dir.clean) continue
     environment.logger.warn(
       'the directory of a log is missing',

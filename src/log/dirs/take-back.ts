@@ -1,4 +1,5 @@
 import path from 'node:path'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { DiskError, isBusy } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
@@ -13,7 +14,7 @@ export interface StrayHost {
   readonly environment: LogEnvironment
   readonly checkpoints: Checkpoints
   readonly logs: Map<string, Log>
-  readonly formerEnds: ReadonlyMap<string, number>
+  readonly formerOffsets: ReadonlyMap<string, Offsets>
   hasSecondLog(name: string): boolean
   ensureNameFree(dir: string): void
   retire(log: Log): void
@@ -41,8 +42,8 @@ export function takeBack(host: StrayHost, { dir: from, topic, partition, topicId
   const log = Log.open({ ...host.optionsOf(dir), topic, partition, topicId, clean: false })
   host.logs.set(name, log)
   ownSegments.addLog(log)
-  const end = host.formerEnds.get(`${name} ${topicId}`) ?? 0
-  if (end > log.logEndOffset) log.damage.losses.expect({ start: 0, end })
+  const former = host.formerOffsets.get(`${name} ${topicId}`)
+  if (former !== undefined && former.end > log.logEndOffset) log.damage.losses.expect(former)
   logger.warn('took back a log that had been renamed to -stray', { dir, from })
   return true
 }

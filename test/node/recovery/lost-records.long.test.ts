@@ -213,3 +213,28 @@ for (const isRunning of [true, false]) {
     },
   )
 }
+
+for (const deleted of [3, 2]) {
+  t.test(`a removed partition has lost only what it still had, after the deletion of ${deleted} of 3`, async (t) => {
+    const dir = join(home, `deleted ${deleted}`)
+    let broker = await start(dir)
+    t.teardown(() => broker.stop())
+    await broker.produce('orders', ['a', 'b', 'c'])
+    const deletion = ['topics', 'truncate', 'orders', '--to-offset', String(deleted)]
+    t.match(await runCommand([...deletion, '-b', broker.bootstrapServers]), { code: 0 })
+    await broker.stop()
+    rmSync(join(dir, 'orders-0'), { recursive: true })
+    broker = await start(dir)
+    await broker.produce('orders', ['d'])
+    if (deleted < 3) {
+      t.equal(await read(broker), undefined)
+      await until(() => existsSync(join(dir, 'orders-0', 'unanswered-replicas')))
+      const command = (await printedCommand(broker))!
+      await broker.stop()
+      t.match(await runCommand(command), { code: 0, stdout: /offsets 2 to 2 are given up/ })
+    } else await broker.stop()
+    broker = await start(dir)
+    t.equal(await printedCommand(broker), undefined)
+    t.match(await broker.messages('orders'), [{ offset: 3, value: 'd' }])
+  })
+}

@@ -102,14 +102,14 @@ export class Repair {
 
   /**
    * Turns the lost end of the log into damage, so that readers stop there and no new record gets its offsets. Only for
-   * a log without other replicas: no follower could pass that damage. Returns whether the log has grown.
+   * a log without other replicas: no follower could pass that damage.
    */
-  keepLostEnd(): boolean {
+  keepLostEnd(): void {
     const { log, roller } = this.#parts
     const { losses } = log.damage
     const [start, end] = [log.logEndOffset, Math.max(losses.former?.end ?? 0, losses.damagedEnd)]
     losses.damagedEnd = 0
-    if (end <= start) return false
+    if (end <= start) return
     const { active } = log.segments
     // The lost records may have ended transactions.
     log.producers.isPartial = true
@@ -120,7 +120,6 @@ export class Repair {
     log.guard(() => roller.roll(end, { skipped: 'lost' }))
     log.logEndOffset = end
     log.writtenEndOffset = end
-    return true
   }
 
   /** Returns the producers that had an open transaction at `offset`, as they were then. */
