@@ -8,10 +8,13 @@ import { Scraper } from './scraper.ts'
  * Keeps the names of topics and groups from a web site that points its name at this machine. Browsers always send
  * Accept-Language. Scrapers do not, and may reach a loopback port under any name, such as host.docker.internal.
  */
-export const notRebound: Guard = (request) =>
-  request.headers['accept-language'] === undefined
-    ? undefined
-    : localHost('in a browser, the host in the URL must be localhost')(request)
+export const notRebound: Guard = (request) => {
+  const { headers } = request
+  // Node's fetch sends it too, with Sec-Fetch-Mode alone. A browser sends that only with Sec-Fetch-Site, and no page can set either.
+  const isNodeFetch = headers['sec-fetch-mode'] !== undefined && headers['sec-fetch-site'] === undefined
+  if (headers['accept-language'] === undefined || isNodeFetch) return
+  return localHost('in a browser, the host in the URL must be localhost')(request)
+}
 
 /** Returns the routes for Prometheus and for supervisors. */
 export function monitoringTable(options: AdminOptions): RouteTable & { stop(): void } {

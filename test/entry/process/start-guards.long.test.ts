@@ -50,5 +50,9 @@ t.test('the metrics on loopback are refused to a web page under another name, an
   const browser = { 'accept-language': 'en' }
   t.equal(await statusOf({ ...browser, host: 'rebound.example' }), 403)
   t.same([await statusOf(browser), await statusOf({ host: 'host.docker.internal' })], [200, 200])
+  const ofFetch = { 'accept-language': '*', 'sec-fetch-mode': 'cors', host: 'host.docker.internal' }
+  t.equal(await statusOf(ofFetch), 200, "Node's fetch")
+  t.equal(await statusOf({ ...ofFetch, 'sec-fetch-site': 'same-origin' }), 403, 'a page with TLS')
+  t.equal(await statusOf({ 'accept-language': '*', host: 'rebound.example' }), 403, 'a page that sets the language')
   await program.kill()
 })
