@@ -85,7 +85,7 @@ export interface DumpContent {
   readonly topics: readonly DumpedTopic[]
   readonly groups: readonly DumpedGroup[]
   readonly schemas: readonly ImportedVersion[]
-  /** The compatibility levels of the registry. Releases that do not know `schemaSettings` load only these. */
+  /** The compatibility levels of the registry, in the dumps of releases that had no `schemaSettings`. */
   readonly compatibility?: readonly { subject: string | null; level: CompatibilityLevel }[]
   readonly schemaSettings?: readonly ImportedSettings[]
   readonly highestSchemaId?: number

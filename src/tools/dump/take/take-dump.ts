@@ -1,7 +1,7 @@
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../../../protocol/wire/uuid.ts'
 import { ObjectStoreError } from '../../../base/object-store.ts'
-import type { ImportedSettings, ImportedVersion } from '../../../registry/import.ts'
+import type { ImportedVersion } from '../../../registry/import.ts'
 import { SCHEMAS_TOPIC } from '../../../registry/ports.ts'
 import type { RegistryClient } from '../../../registry/records/registry-client.ts'
 import type { RegistryState } from '../../../registry/state.ts'
@@ -228,14 +228,14 @@ class DumpRun {
     const highestListed = schemas.at(-1)?.id ?? 0
     const stored = this.#takesAll ? await this.#readUnlisted(highestListed) : undefined
     const settings = await readSettings(registry, this.#subjectsOf(schemas, topics, stored), this.#warn)
-    return registryContent(schemas, settings, Math.max(highestListed, stored?.highestId ?? 0))
+    return { schemas, schemaSettings: settings, highestSchemaId: Math.max(highestListed, stored?.highestId ?? 0) }
   }
 
   async #readTopic(topics: readonly PlannedTopic[]) {
     const state = await this.#storedState()
     const schemas = storedVersions(state, this.#named?.names)
     const subjects = this.#subjectsOf(schemas, topics, this.#takesAll ? state : undefined)
-    return registryContent(schemas, storedSettings(state, subjects), state.highestId)
+    return { schemas, schemaSettings: storedSettings(state, subjects), highestSchemaId: state.highestId }
   }
 
   async #storedState(): Promise<RegistryState> {
@@ -267,15 +267,4 @@ class DumpRun {
     else if (stored.unreadableRecords > 0) this.#warn(`${missing}: ${SCHEMAS_TOPIC} has records that cannot be parsed`)
     return stored?.state
   }
-}
-
-function registryContent(
-  schemas: ImportedVersion[],
-  schemaSettings: readonly ImportedSettings[],
-  highestSchemaId: number,
-) {
-  const compatibility = schemaSettings.flatMap(({ subject, config }) =>
-    config?.compatibilityLevel ? { subject, level: config.compatibilityLevel } : [],
-  )
-  return { schemas, compatibility, schemaSettings, highestSchemaId }
 }
