@@ -40,7 +40,8 @@ export function startBroker(
   binary: string = BINARY,
 ): Promise<StartedBroker> {
   const spawnedAt = performance.now()
-  const child = spawn(process.execPath, [binary, 'start', '--port', '0', '--data-dir', dataDir, ...args], {
+  const port = args.some((arg) => arg.startsWith('listeners=')) ? [] : ['--port', '0']
+  const child = spawn(process.execPath, [binary, 'start', ...port, '--data-dir', dataDir, ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
   })
   let said = ''

@@ -15,6 +15,7 @@ import { goSubtests } from './go-subtests.ts'
 import { growth } from './growth/growth.ts'
 import { guard } from './guard.ts'
 import { idle } from './idle.ts'
+import { interfaces } from './interfaces/interfaces.ts'
 import { latency } from './latency.ts'
 import { table } from './numbers.ts'
 import { registry } from './registry.ts'
@@ -54,6 +55,8 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
                     beside the same build without pacing: backup, direct-backup, whole-files, quick-1, quick-1000, quick-replica
        npm run bench -- waits [PART OF A NAME ...]
                     measures what a developer waits for, beside Apache Kafka; needs kcat, a JDK, Maven, Go and Python
+       npm run bench -- interfaces [PART OF A NAME ...] [--against COMMIT] [--trial]
+                    times commands, waits and the package for Python beside their peers; needs kcat, curl, GNU time and Python
        npm run bench -- compare [PART OF A NAME ...] [options]
                     compares with Apache Kafka and kfake on Node 24, which it installs if this Node is older
        npm run bench -- compare PART OF A NAME ... --against COMMIT [options]
@@ -76,7 +79,7 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
   --seconds N          latency, console, idle, compare, disks: seconds per round (default: 5; idle: 60; compare: 3; disks: 60)
   --profile NAME       guard: the profile of both brokers (default: development); COMMIT must know the flag
   --resume             figures: keep what the last run has measured on this build
-  --trial              compare: skip the warm-up, to try the rows
+  --trial              compare: skip the warm-up, to try the rows; interfaces: measure only the usual size
   --bootstrap H:P      measure the broker at this address instead of starting one (not for start)
   --pid N              process id of that broker, to measure its CPU time and memory
 
@@ -127,8 +130,9 @@ const VERBS = {
   guard,
   compare,
   waits,
+  interfaces,
 }
-const TAKE_NAMES = ['guard', 'compare', 'growth', 'cost', 'waits', 'disks', 'figures']
+const TAKE_NAMES = ['guard', 'compare', 'growth', 'cost', 'waits', 'disks', 'figures', 'interfaces']
 const SECONDS: Readonly<Record<string, number>> = { compare: 3, idle: 60, disks: 60 }
 const MEGABYTES: Readonly<Record<string, number>> = { dump: 2000, background: 2000, guard: 300 }
 
@@ -158,7 +162,7 @@ if (verbs.length === 0 || verbs.some((verb) => !(verb in VERBS))) {
   process.stderr.write(USAGE)
   process.exit(1)
 }
-if (first === 'compare' || first === 'garbage' || first === 'figures') moveToNewerNode()
+if (['compare', 'garbage', 'figures', 'interfaces'].includes(first!)) moveToNewerNode()
 const isApart = first === 'compare' && words[0] === 'apart'
 const sizes = (first === 'compare' || first === 'figures') && words[0] === 'large' ? LARGE_SIZES : undefined
 for (const verb of verbs as (keyof typeof VERBS)[]) {

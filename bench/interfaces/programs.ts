@@ -1,0 +1,109 @@
+// The programs for Node that the rows start: programs.js NAME ARGUMENT...
+import { once } from 'node:events'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { fileURLToPath } from 'node:url'
+import kafkajs from 'kafkajs'
+import { orderOf, SCHEMAS } from './orders.ts'
+
+const peer = createRequire(fileURLToPath(new URL('../../../compat/records/package.json', import.meta.url)))
+const clientOf = (address: string) => new kafkajs.Kafka({ brokers: [address], logLevel: kafkajs.logLevel.NOTHING })
+
+async function producerOf(address: string): Promise<kafkajs.Producer> {
+  const producer = clientOf(address).producer({ createPartitioner: kafkajs.Partitioners.DefaultPartitioner })
+  await producer.connect()
+  return producer
+}
+
+/** The bytes in front name the schema with the id 1, and for Protobuf its first message. */
+function codecOf(format: string): { front: Buffer; encode(json: object): Buffer; decode(bytes: Buffer): object } {
+  if (format === 'Avro') {
+    const type = peer('avsc').Type.forSchema(JSON.parse(SCHEMAS.Avro))
+    return {
+      front: Buffer.of(0, 0, 0, 0, 1),
+      encode: (json) => type.toBuffer(json),
+      decode: (bytes) => type.fromBuffer(bytes),
+    }
+  }
+  const type = peer('protobufjs').parse(SCHEMAS.Protobuf).root.lookupType('Order')
+  return {
+    front: Buffer.of(0, 0, 0, 0, 1, 0),
+    encode: (json) => type.encode(type.fromObject(json)).finish(),
+    decode: (bytes) => type.toObject(type.decode(bytes), { defaults: true }),
+  }
+}
+
+/** Gives each topic a group of the same name. kafkajs would have to join each group. */
+async function commitOffsets(address: string, topics: readonly string[], indexes: readonly number[]): Promise<void> {
+  // The peers must not pay for loading these modules.
+  const { API_KEY } = await import('../../protocol/api/index.ts')
+  const [connection] = await (await import('../connection.ts')).Connection.openMany(address, 1)
+  const partitions = indexes.map((partitionIndex) => ({ partitionIndex, committedOffset: 0, committedMetadata: '' }))
+  for (const name of topics) {
+    const request = { groupId: name, generationIdOrMemberEpoch: -1, topics: [{ name, partitions }] }
+    await connection!.call(API_KEY.FIND_COORDINATOR, 2, { key: name, keyType: 0 })
+    while ((await connection!.call(API_KEY.OFFSET_COMMIT, 8, request)).topics[0]!.partitions[0]!.errorCode !== 0);
+  }
+  connection!.close()
+}
+
+const PROGRAMS: Record<string, (...args: string[]) => Promise<void>> = {
+  async encode(address, format) {
+    const [producer, { front, encode }] = [await producerOf(address), codecOf(format)]
+    const messages: kafkajs.Message[] = []
+    for await (const line of createInterface({ input: process.stdin }))
+      if (messages.push({ value: Buffer.concat([front, encode(JSON.parse(line))]) }) === 2000)
+        await producer.send({ topic: 'orders', messages: messages.splice(0) })
+    await producer.send({ topic: 'orders', messages })
+    await producer.disconnect()
+  },
+
+  async decode(address, format, count) {
+    const [consumer, { front, decode }] = [clientOf(address).consumer({ groupId: 'peer' }), codecOf(format)]
+    await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+    let left = Number(count)
+    await consumer.run({
+      async eachBatch({ batch: { messages } }) {
+        const text = messages.map(({ value }) => `${JSON.stringify(decode(value!.subarray(front.length)))}\n`).join('')
+        if (!process.stdout.write(text)) await once(process.stdout, 'drain')
+        left -= messages.length
+        if (left === 0) process.stdout.write('', () => process.exit())
+      },
+    })
+  },
+
+  async populate(address, count) {
+    const names = Array.from({ length: Number(count) }, (_, at) => `topic-${at}`)
+    const [admin, producer] = [clientOf(address).admin(), await producerOf(address)]
+    const partitions = [0, 1, 2, 3, 4, 5]
+    while (names.length > 0) {
+      const topics = names.splice(0, 250)
+      await admin.createTopics({ topics: topics.map((topic) => ({ topic, numPartitions: 6 })), timeout: 60_000 })
+      const messagesOf = (topic: string) =>
+        partitions.map((partition) => ({ partition, key: `${topic}/${partition}`, value: '{}' }))
+      await producer.sendBatch({ topicMessages: topics.map((topic) => ({ topic, messages: messagesOf(topic) })) })
+      await commitOffsets(address, topics, partitions)
+    }
+    await Promise.all([admin.disconnect(), producer.disconnect()])
+  },
+
+  /** A test that starts its wait before or after kafkajs writes. */
+  async wait(root, when, count) {
+    const { startBroker } = createRequire(join(root, 'package.json'))('odradek')
+    const broker = await startBroker({ topics: { orders: 3 } })
+    const wait = () => broker.waitForMessages('orders', Number(count), { timeoutMs: 600_000 })
+    const pending = when === 'before' ? wait() : undefined
+    const producer = await producerOf(broker.bootstrapServers)
+    for (let from = 0; from < Number(count); from += 100) {
+      const messages = Array.from({ length: 100 }, (_, at) => ({ value: JSON.stringify(orderOf(from + at)) }))
+      await producer.send({ topic: 'orders', messages })
+    }
+    await (pending ?? wait())
+    await producer.disconnect()
+    await broker.stop()
+  },
+}
+
+const [name, ...args] = process.argv.slice(2)
+await PROGRAMS[name!]!(...args)

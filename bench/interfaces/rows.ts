@@ -1,0 +1,196 @@
+// What is measured, beside which peer, and how much slower than that peer it may be.
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { ROOT } from '../../test/node/broker-process.ts'
+import { ordersFile, SCHEMAS } from './orders.ts'
+import type { Costs, Stage } from './stage.ts'
+
+type Work = (stage: Stage, size: number, folder: string) => Promise<Costs>
+
+export interface Row {
+  readonly name: string
+  /** The usual number of records, topics, partitions or groups. */
+  readonly size: number
+  readonly judgedBy: 'wall' | 'cpu' | 'both'
+  readonly prepare?: (...args: Parameters<Work>) => Promise<unknown>
+  readonly ours: Work
+  readonly peer?: { readonly name: string; readonly limit: number; readonly work: Work }
+}
+
+const NODE = [process.execPath, fileURLToPath(new URL('programs.js', import.meta.url))]
+const PYTHON = [join(ROOT, 'compat/python/target/bin/python'), '-B', join(ROOT, 'bench/interfaces/programs.py')]
+
+const createTopic = (stage: Stage, partitions: number) =>
+  stage.odradek(['topics', 'create', 'orders', '--partitions', `${partitions}`, '-b', stage.near])
+
+const fill: Work = (stage, size, folder) =>
+  stage.run(['kcat', '-P', '-t', 'orders', '-b', stage.near], { input: ordersFile(folder, size) })
+
+function produce(name: string, size: number, partitions: number, where: 'near' | 'far', limit: number): Row {
+  const input = (count: number, folder: string) => ({ input: ordersFile(folder, count, true) })
+  return {
+    name,
+    size,
+    judgedBy: where === 'far' ? 'wall' : 'cpu',
+    prepare: (stage) => createTopic(stage, partitions),
+    ours: (stage, count, folder) =>
+      stage.odradek(['produce', 'orders', '-K', '|', '-b', stage[where]], input(count, folder)),
+    peer: {
+      name: 'kcat',
+      limit,
+      work: (stage, count, folder) =>
+        stage.run(['kcat', '-P', '-t', 'orders', '-K', '|', '-b', stage[where]], input(count, folder)),
+    },
+  }
+}
+
+const consumeAll = (stage: Stage, lines: number, ...flags: string[]) =>
+  stage.odradek(['consume', 'orders', '--from-beginning', '-e', '-b', stage.near, ...flags], { lines })
+
+const consume = (name: string, ...flags: string[]): Row => ({
+  name,
+  size: 1_000_000,
+  judgedBy: 'cpu',
+  prepare: fill,
+  ours: (stage, size) => consumeAll(stage, size, ...flags),
+  peer: {
+    name: 'kcat',
+    limit: 1.1,
+    work: (stage, lines) => stage.run(['kcat', '-C', '-t', 'orders', '-e', '-b', stage.near, ...flags], { lines }),
+  },
+})
+
+function withSchema(format: keyof typeof SCHEMAS, library: string): Row[] {
+  const register = (stage: Stage) => {
+    const file = stage.file(format === 'Avro' ? 'order.avsc' : 'order.proto', SCHEMAS[format])
+    return stage.odradek(['schemas', 'register', 'orders-value', file])
+  }
+  const byPeer: Work = (stage, size, folder) =>
+    stage.run([...NODE, 'encode', stage.near, format], { input: ordersFile(folder, size) })
+  const both = { size: 100_000, judgedBy: 'cpu' } as const
+  const peer = { name: `kafkajs with ${library}`, limit: 1.5 }
+  return [
+    {
+      ...both,
+      name: `\`produce\` with ${format}`,
+      prepare: (stage) => register(stage).then(() => createTopic(stage, 1)),
+      ours: (stage, size, folder) =>
+        stage.odradek(['produce', 'orders', '--subject', 'orders-value', '-b', stage.near], {
+          input: ordersFile(folder, size),
+        }),
+      peer: { ...peer, work: byPeer },
+    },
+    {
+      ...both,
+      name: `\`consume --decode\` with ${format}`,
+      prepare: (...args) => register(args[0]).then(() => byPeer(...args)),
+      ours: (stage, size) => consumeAll(stage, size, '--decode'),
+      peer: {
+        ...peer,
+        work: (stage, lines) => stage.run([...NODE, 'decode', stage.near, format, `${lines}`], { lines }),
+      },
+    },
+  ]
+}
+
+const wait =
+  (when: 'before' | 'after'): Work =>
+  (stage, size) =>
+    stage.run([...NODE, 'wait', stage.root, when, `${size}`])
+
+/** Creates topics of six partitions with one record each, and for each topic a group that has an offset in it. */
+const populate = (stage: Stage, topics: number) => stage.run([...NODE, 'populate', stage.near, `${topics}`])
+
+const ofTopics = (name: string, where: 'near' | 'far', ...args: string[]): Row => ({
+  name,
+  size: 500,
+  judgedBy: where === 'far' ? 'wall' : 'both',
+  prepare: populate,
+  ours: (stage) => stage.odradek([...args, '--bootstrap-server', stage[where]]),
+})
+
+const ofRoute = (name: string, urls: (stage: Stage) => string[]): Row => ({
+  name,
+  size: 500,
+  judgedBy: 'both',
+  prepare: populate,
+  ours: (stage) => stage.run(['curl', '--silent', '--show-error', '--fail', '--fail-early', ...urls(stage)]),
+})
+
+const RESET_ALL = 'kafka-consumer-groups --reset-offsets --all-groups --all-topics --to-latest --execute'
+const DELETE_ALL = 'kafka-consumer-groups --delete --all-groups'
+const ALL_CONFIGS = 'kafka-configs --describe --entity-type topics'
+
+export const ROWS: readonly Row[] = [
+  produce('`produce` to 100 partitions, 20 ms away', 100_000, 100, 'far', 4),
+  produce('`produce` to one partition, 20 ms away', 100_000, 1, 'far', 4),
+  produce('`produce` of plain lines', 1_000_000, 1, 'near', 2),
+  consume('`consume -f`', '-f', '%p %o %k %s\\n'),
+  consume('`consume --json`', '-J'),
+  ...withSchema('Protobuf', 'protobufjs'),
+  ...withSchema('Avro', 'avsc'),
+  {
+    name: '`waitForMessages` while kafkajs writes',
+    size: 30_000,
+    judgedBy: 'cpu',
+    ours: wait('before'),
+    peer: { name: 'the same wait afterwards', limit: 1.3, work: wait('after') },
+  },
+  {
+    name: "Python's `messages()`",
+    size: 100_000,
+    judgedBy: 'both',
+    prepare: fill,
+    ours: (stage, size) => stage.run([...PYTHON, 'messages', stage.root, stage.controls, `${size}`]),
+    peer: {
+      name: 'confluent-kafka',
+      limit: 5,
+      work: (stage, size) => stage.run([...PYTHON, 'peer_messages', stage.near, `${size}`]),
+    },
+  },
+  {
+    name: "Python's `produce()`",
+    size: 100_000,
+    judgedBy: 'both',
+    prepare: (stage) => createTopic(stage, 1),
+    ours: (stage, size, folder) =>
+      stage.run([...PYTHON, 'produce', stage.root, stage.controls], { input: ordersFile(folder, size) }),
+    peer: {
+      name: 'confluent-kafka',
+      limit: 2.5,
+      work: (stage, size, folder) =>
+        stage.run([...PYTHON, 'peer_produce', stage.near], { input: ordersFile(folder, size) }),
+    },
+  },
+  {
+    name: '`topics list`',
+    size: 40,
+    judgedBy: 'wall',
+    prepare: populate,
+    ours: (stage) => bestOfFive(() => stage.odradek(['topics', 'list', '-b', stage.near])),
+    peer: {
+      name: '`node -e 0`',
+      limit: 3.5,
+      work: (stage) => bestOfFive(() => stage.run([process.execPath, '-e', '0'])),
+    },
+  },
+  ofTopics(
+    '`kafka-consumer-groups --describe --all-groups`',
+    'near',
+    'kafka-consumer-groups',
+    '--describe',
+    '--all-groups',
+  ),
+  ofTopics('`trace`', 'near', 'trace', 'topic-1/1'),
+  ofTopics('`kafka-consumer-groups --reset-offsets --all-groups`, 20 ms away', 'far', ...RESET_ALL.split(' ')),
+  ofTopics('`kafka-consumer-groups --delete --all-groups`, 20 ms away', 'far', ...DELETE_ALL.split(' ')),
+  ofTopics('`kafka-configs --describe` for all topics, 20 ms away', 'far', ...ALL_CONFIGS.split(' ')),
+  ofRoute("The console's first Flow", (stage) => [`${stage.console}/api/flow`]),
+  ofRoute('Ten scrapes of `/metrics`', (stage) => Array(10).fill(`${stage.controls}/metrics`)),
+]
+
+async function bestOfFive(run: () => Promise<Costs>): Promise<Costs> {
+  const all: Costs[] = []
+  while (all.length < 5) all.push(await run())
+  return all.sort((a, b) => a.wall - b.wall)[0]!
+}
