@@ -96,34 +96,35 @@ export function toRecordJson(
   record: DecodedRecord & { readonly encodings?: Encodings },
 ): RecordJson {
   const { offset, timestamp, key, value, headers, encodings } = record
-  return {
-    topic,
-    partition,
-    offset,
-    timestamp,
-    ...bytesJson('key', key),
-    ...encodingJson('key', encodings?.key),
-    ...bytesJson('value', value),
-    ...encodingJson('value', encodings?.value),
-    headers: headers.map((header) => ({ key: header.key, ...bytesJson('value', header.value) })),
-  }
+  // Spreads would take ten times as long.
+  const json: Record<string, unknown> = { topic, partition, offset, timestamp }
+  addBytes(json, 'key', key)
+  addEncoding(json, 'key', encodings?.key)
+  addBytes(json, 'value', value)
+  addEncoding(json, 'value', encodings?.value)
+  json.headers = headers.map((header) => addBytes({ key: header.key }, 'value', header.value))
+  return json as unknown as RecordJson
 }
 
-export function bytesJson<Name extends string>(name: Name, bytes: Buffer | null): Record<Name, string | null> {
-  const fields =
-    bytes === null || isUtf8(bytes)
-      ? { [name]: bytes?.toString() ?? null }
-      : { [name]: bytes.toString('base64'), [`${name}Encoding`]: 'base64' }
-  return fields as Record<Name, string | null>
+function addBytes(json: Record<string, unknown>, name: string, bytes: Buffer | null): object {
+  const text = bytes?.toString() ?? null
+  // Only a text with the replacement character can stem from bytes that are not UTF-8.
+  const isText = text === null || !text.includes('\ufffd') || isUtf8(bytes!)
+  json[name] = isText ? text : bytes!.toString('base64')
+  if (!isText) json[`${name}Encoding`] = 'base64'
+  return json
 }
 
-const encodingJson = (name: string, given: Encoding | undefined) =>
-  given && {
-    [`${name}Subject`]: given.subject,
-    [`${name}Version`]: given.version,
-    [`${name}Message`]: given.message,
-    [`${name}Format`]: given.format,
-  }
+function addEncoding(json: Record<string, unknown>, part: RecordPart, given: Encoding | undefined): void {
+  if (given === undefined) return
+  json[`${part}Subject`] = given.subject
+  json[`${part}Version`] = given.version
+  json[`${part}Message`] = given.message
+  json[`${part}Format`] = given.format
+}
+
+export const bytesJson = <Name extends string>(name: Name, bytes: Buffer | null) =>
+  addBytes({}, name, bytes) as Record<Name, string | null>
 
 type Fields = Readonly<Record<string, unknown>>
 

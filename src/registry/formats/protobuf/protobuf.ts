@@ -6,7 +6,6 @@ import {
   type Dependency,
   type EncodeOptions,
   type Incompatibility,
-  type PayloadOptions,
   type Schema,
   SchemaError,
 } from '../schema.ts'
@@ -19,7 +18,7 @@ import { type LinkedFile, printProto } from './printer.ts'
 import { protocObjection } from './protoc-rules.ts'
 import { updateProblems } from './rules.ts'
 import { protobufSample } from './sample.ts'
-import { checkPayload, decodePayload, encodePayload, messageNamed, messageOfPayload, messagesOf } from './values.ts'
+import { checkPayload, decodePayload, encodePayload, messageNamed, messagesOf } from './values.ts'
 
 export class ProtobufSchema implements Schema {
   readonly type = 'PROTOBUF'
@@ -73,11 +72,6 @@ export class ProtobufSchema implements Schema {
 
   decode(payload: Buffer, options: DecodeOptions = {}): Json {
     return decodePayload(this.#file, this.#linked.registry, payload, options)
-  }
-
-  messageOf(payload: Buffer, options: PayloadOptions = {}) {
-    const { type, bytes } = messageOfPayload(this.#file, this.#linked.registry, payload, options)
-    return { message: type === this.#file.messages[0] ? undefined : type.typeName, hasNoIndexes: bytes === payload }
   }
 
   messages(): string[] {
