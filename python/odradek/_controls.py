@@ -206,7 +206,7 @@ class Controls:
 
         With `latest`, only the newest record of each key in each partition is returned, without deleted keys.
         """
-        return _messages_of(self._http.get("topics", topic, "messages", **_reading(decode, latest)), decode)
+        return _messages_of(self._http.get_raw("topics", topic, "messages", **_reading(decode, latest)), decode)
 
     @overload
     def wait_for_messages(
@@ -246,7 +246,7 @@ class Controls:
         deadline = monotonic() + remaining
         reading = _reading(decode, latest)
         # If too few records come, the broker can say why.
-        first = self._http.get("topics", topic, "messages", count=count, timeout_ms=_ms(timeout), **reading)
+        first = self._http.get_raw("topics", topic, "messages", count=count, timeout_ms=_ms(timeout), **reading)
         messages = _messages_of(first, decode)
         if where is None:
             return messages
@@ -260,8 +260,8 @@ class Controls:
                 sleep(POLL_SECONDS)
                 remaining -= POLL_SECONDS
             # Only a whole read has the order of `messages`, and lacks what has been removed or replaced.
-            changes = self._http.get("topics", topic, "changes", cursor=None if must_end else cursor, **reading)
-            added, cursor, is_whole = _messages_of(changes["records"], decode), changes["cursor"], changes["is_whole"]
+            changes = self._http.get_raw("topics", topic, "changes", cursor=None if must_end else cursor, **reading)
+            added, cursor, is_whole = _messages_of(changes["records"], decode), changes["cursor"], changes["isWhole"]
             messages = added if is_whole else messages + added
             # `where` may compare with a variable that another thread has set since.
             selected = [*filter(where, messages)] if is_whole or not added else [*selected, *filter(where, added)]

@@ -24,7 +24,11 @@ class Http:
         return Http(self._url, self._token, seconds)
 
     def get(self, *path: object, **query: object) -> Any:
-        return _snake_case(self._call("GET", f"{_path(path)}?{urlencode(_given(query))}"))
+        return _snake_case(self.get_raw(*path, **query))
+
+    def get_raw(self, *path: object, **query: object) -> Any:
+        """Leaves the names of the answer as the broker spells them."""
+        return self._call("GET", f"{_path(path)}?{urlencode(_given(query))}")
 
     def post(self, *path: object, **body: object) -> Any:
         return _snake_case(self._call("POST", _path(path), json.dumps(_given(body), allow_nan=False).encode()))

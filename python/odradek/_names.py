@@ -1,6 +1,7 @@
 """The broker spells the controls as JavaScript does, and this package in snake case."""
 
 import re
+from functools import lru_cache
 from typing import Any
 
 _IN_MESSAGES = {
@@ -19,6 +20,7 @@ def camel_case(name: str) -> str:
     return re.sub("_(.)", lambda match: match[1].upper(), name)
 
 
+@lru_cache(maxsize=1024)
 def snake_case(name: str) -> str:
     return re.sub("([A-Z])", r"_\1", name).lower()
 

@@ -17,6 +17,8 @@ from ._names import camel_case
 
 __tracebackhide__ = True
 
+_BYTES = (bytes, bytearray, memoryview)
+
 
 @dataclass(frozen=True)
 class Message:
@@ -96,10 +98,13 @@ def warn_of_notes(records: list[dict[str, Any]]) -> None:
 
 def message_of(record: dict[str, Any]) -> Message:
     return Message(
-        **{name: record[name] for name in ("topic", "partition", "offset", "timestamp")},
-        key=_decoded(record, "key"),
-        value=_decoded(record, "value"),
-        headers=[(header["key"], _decoded(header, "value")) for header in record["headers"]],
+        record["topic"],
+        record["partition"],
+        record["offset"],
+        record["timestamp"],
+        _decoded(record, "key"),
+        _decoded(record, "value"),
+        [(header["key"], _decoded(header, "value")) for header in record["headers"]],
     )
 
 
@@ -118,7 +123,7 @@ def _record_json(record: NewRecord) -> dict[str, Any]:
     """Leaves unknown and missing fields to the broker, whose message names them."""
     if isinstance(record, Message):
         return _copy_json(record)
-    given = record if isinstance(record, Mapping) else {"value": record}
+    given = record if isinstance(record, (dict, Mapping)) else {"value": record}
     fields = {_field_name(name): value for name, value in given.items()}
     for name in ("key", "value"):
         if name in fields:
@@ -159,25 +164,25 @@ def _header_pairs(headers: Mapping[str, Any]) -> list[tuple[str, Any]]:
 
 
 def _decoded(fields: dict[str, Any], name: str) -> bytes | None:
-    if fields[name] is None:
+    if (text := fields[name]) is None:
         return None
-    return b64decode(fields[name]) if f"{name}_encoding" in fields else fields[name].encode()
+    return b64decode(text) if f"{name}Encoding" in fields else text.encode()
 
 
 def _part_json(name: str, value: object) -> dict[str, str | None]:
     """Marks finished JSON, which a format must not take for a string."""
-    is_json = not (value is None or isinstance(value, str | bytes | bytearray | memoryview))
+    is_json = not (value is None or isinstance(value, (str, _BYTES)))
     return {**_encoded(name, value), **({f"{name}Encoding": "json"} if is_json else {})}
 
 
 def _encoded(name: str, value: object) -> dict[str, str | None]:
-    if isinstance(value, bytes | bytearray | memoryview):
+    if isinstance(value, _BYTES):
         return {name: b64encode(value).decode(), f"{name}Encoding": "base64"}
     if value is None or isinstance(value, str):
         return {name: value}
     # Written here, since JavaScript would round large integers.
-    text = json.dumps(value, separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_converted)
-    return {name: re.sub(f'"{_DIGITS}([^"]+)"', r"\1", text)}
+    text = _ENCODER.encode(value)
+    return {name: re.sub(f'"{_DIGITS}([^"]+)"', r"\1", text) if _DIGITS in text else text}
 
 
 # The module json cannot write a Decimal as a number, so its digits pass as a string after this mark.
@@ -185,7 +190,7 @@ _DIGITS = uuid4().hex
 
 
 def _converted(value: object) -> object:
-    if isinstance(value, bytes | bytearray | memoryview):
+    if isinstance(value, _BYTES):
         # A schema takes the form in which Node.js prints a Buffer.
         return {"type": "Buffer", "data": list(bytes(value))}
     if isinstance(value, Decimal) and value.is_finite():
@@ -193,6 +198,9 @@ def _converted(value: object) -> object:
     if isinstance(value, date | time):
         return value.isoformat()
     return str(value) if isinstance(value, UUID) else _refuse(value)
+
+
+_ENCODER = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_converted)
 
 
 def _refuse(value: object) -> NoReturn:

@@ -70,15 +70,24 @@ async function* pagedPieces({ pages, within }: PagedList): AsyncGenerator<Pieces
   yield [within ? ']}' : ']']
 }
 
-const mayBeLong = (value: unknown): boolean =>
-  Array.isArray(value) || value instanceof JsonText || (typeof value === 'string' && value.length > STEP_LENGTH)
+/** Returns about the length of the JSON, or more than STEP_LENGTH if JSON.stringify must not write it in one step. */
+function lengthOf(json: unknown): number {
+  if (typeof json === 'string') return json.length + 8
+  if (typeof json !== 'object' || json === null || 'toJSON' in json) return 8
+  if (json instanceof JsonText) return Number.POSITIVE_INFINITY
+  let length = 8
+  for (const item of Array.isArray(json) ? json : Object.values(json)) {
+    length += lengthOf(item)
+    if (length > STEP_LENGTH) break
+  }
+  return length
+}
 
-function* piecesOf(json: unknown): Generator<string> {
-  if (json instanceof JsonText) yield json.text
-  else if (typeof json === 'string' && mayBeLong(json)) yield* stringPieces(json)
-  else if (Array.isArray(json)) yield* listPieces(json)
-  else if (typeof json === 'object' && json !== null && Object.values(json).some(mayBeLong)) yield* objectPieces(json)
-  else yield JSON.stringify(json) ?? 'null'
+function piecesOf(json: unknown): Pieces {
+  if (json instanceof JsonText) return [json.text]
+  if (lengthOf(json) <= STEP_LENGTH) return [JSON.stringify(json) ?? 'null']
+  if (typeof json === 'string') return stringPieces(json)
+  return Array.isArray(json) ? listPieces(json) : objectPieces(json as object)
 }
 
 /**
@@ -99,9 +108,16 @@ function* listPieces(items: readonly unknown[]): Generator<string> {
 }
 
 function* itemPieces(items: readonly unknown[], firstIndex: number): Generator<string> {
-  for (const [index, item] of items.entries()) {
-    if (firstIndex + index > 0) yield ','
-    yield* piecesOf(item)
+  for (let start = 0; start < items.length; ) {
+    if (firstIndex + start > 0) yield ','
+    let end = start + 1
+    for (let length = lengthOf(items[start]); end < items.length; end++) {
+      length += lengthOf(items[end])
+      if (length > STEP_LENGTH) break
+    }
+    if (end === start + 1) yield* piecesOf(items[start])
+    else yield JSON.stringify(items.slice(start, end)).slice(1, -1)
+    start = end
   }
 }
 

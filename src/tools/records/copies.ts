@@ -18,16 +18,35 @@ interface Origin extends Pick<StoredMessage, 'topic' | 'offset' | 'bytes' | 'key
   converted?: { readonly [One in Part]?: { readonly schema: object; readonly print: string | undefined } }
 }
 
-/** `{ ...message }` loses the bytes, but has the same objects for the headers and the timestamp. */
-const origins = new WeakMap<object, Origin>()
+class Existing {
+  constructor(object: object) {
+    // biome-ignore lint/correctness/noConstructorReturn: a subclass adds its private field to this object
+    return object
+  }
+}
 
+/** Hides an origin in an existing object. A WeakMap would cost more than all the rest of reading a record. */
+class WithOrigin extends Existing {
+  readonly #origin: Origin
+
+  constructor(object: object, origin: Origin) {
+    super(object)
+    this.#origin = origin
+  }
+
+  static of(object: unknown): Origin | undefined {
+    return typeof object === 'object' && object !== null && #origin in object ? object.#origin : undefined
+  }
+}
+
+/** `{ ...message }` loses the bytes, but has the same objects for the headers and the timestamp. */
 export function keepOrigin({ topic, offset, bytes, key, value, headers, timestamp }: StoredMessage): void {
   const origin = { topic, offset, bytes, key, value }
-  origins.set(headers, origin).set(timestamp, origin)
+  for (const object of [headers, timestamp]) new WithOrigin(object, origin)
 }
 
 export const originOf = ({ headers, timestamp }: Partial<Pick<Message, 'headers' | 'timestamp'>>): Origin | undefined =>
-  origins.get(headers!) ?? origins.get(timestamp!)
+  WithOrigin.of(headers) ?? WithOrigin.of(timestamp)
 
 function isUnchanged(origin: Origin, part: Part, data: unknown): boolean {
   const read = origin.parts?.[part]
@@ -62,7 +81,7 @@ export function withOriginals(given: Fields, warn: Warn): Fields {
   const record = given.bytes === undefined ? given : beforeConversion(beforeConversion(given, 'key'), 'value')
   const { offset: _, ...fields } = record
   const [key, value] = PARTS.map((part) => partOf(origin, part, record, warn))
-  const hasItsHeaders = record.offset === origin.offset || origins.has(record.headers as object)
+  const hasItsHeaders = record.offset === origin.offset || WithOrigin.of(record.headers as object)
   return { ...fields, ...key, ...value, headers: hasItsHeaders ? headersOf(origin, record.headers) : record.headers }
 }
 

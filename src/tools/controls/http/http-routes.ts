@@ -129,6 +129,16 @@ async function listOf({ pages }: MessagePages, format = 'text'): Promise<PagedLi
   })
 }
 
+const FIELDS_OF_PARTS = PARTS.map((part) => ({
+  part,
+  names: {
+    encoding: `${part}Encoding`,
+    original: `${part}Original`,
+    subject: `${part}Subject`,
+    format: `${part}Format`,
+  },
+}))
+
 /**
  * Rejects record keys and values that are strings containing too many JSON values. Only strings that a format or a
  * schema may encode are checked, since only those strings are parsed as JSON. The limits on the request body do not cover
@@ -136,12 +146,12 @@ async function listOf({ pages }: MessagePages, format = 'text'): Promise<PagedLi
  */
 async function checkTextsToEncode(records: readonly unknown[], stated: StatedTopic): Promise<void> {
   for (const record of records as readonly (Record<string, unknown> | null)[]) {
-    for (const part of PARTS) {
-      const [text, encoding, original] = ['', 'Encoding', 'Original'].map((name) => record?.[part + name])
-      const subject = record?.[`${part}Subject`]
+    for (const { part, names } of FIELDS_OF_PARTS) {
+      const [text, encoding, original] = [record?.[part], record?.[names.encoding], record?.[names.original]]
+      const subject = record?.[names.subject]
       const isParsed =
         encoding !== 'base64' &&
-        (subject || record?.[`${part}Format`] || original || stated[part] || (record?.typed && encoding))
+        (subject || record?.[names.format] || original || stated[part] || (record?.typed && encoding))
       if (isParsed && typeof text === 'string')
         await checkEmbeddedJson(`a ${part} with a ${subject ? 'subject' : 'format'}`, text)
       const { base64 } = (original ?? {}) as { base64?: unknown }

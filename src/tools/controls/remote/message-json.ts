@@ -8,7 +8,13 @@ import { PARTS } from '../../records/stated-formats.ts'
 import type { StoredMessage } from '../controls.ts'
 
 export const recordJsonOf = ({ topic, partition, offset, timestamp, bytes }: StoredMessage): RecordJson =>
-  toRecordJson(topic, partition, { ...bytes, offset, timestamp: timestamp.getTime() } as DecodedRecord)
+  toRecordJson(topic, partition, {
+    key: bytes.key,
+    value: bytes.value,
+    headers: bytes.headers,
+    offset,
+    timestamp: timestamp.getTime(),
+  } as DecodedRecord)
 
 /** Many parsers of JSON refuse half of a surrogate pair, so here binary data has U+FFFD. */
 export const textJsonOf = (message: StoredMessage): object => ({
