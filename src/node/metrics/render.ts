@@ -32,8 +32,8 @@ export async function renderMetrics(metrics: readonly Metric[]): Promise<Rendere
     lines.push(`# HELP ${name} ${escaped(help)}\n# TYPE ${name} ${type}\n`)
     const series = isDistinct || samples.length < 2 ? samples : await addedUp(samples)
     for (const sample of series.length === 0 ? [{ value: 0 }] : series) {
-      const labels = labelPairs(sample).join()
-      lines.push(`${name}${labels && `{${labels}}`} ${numberText(sample.value)}\n`)
+      const labels = labelsText(sample.labels)
+      lines.push(labels ? `${name}{${labels}} ${numberText(sample.value)}\n` : `${name} ${numberText(sample.value)}\n`)
       if (lines.length < SAMPLES_PER_STEP) continue
       // Until they are joined, lines take several times their length.
       blocks.push(lines.splice(0).join(''))
@@ -48,19 +48,22 @@ export async function renderMetrics(metrics: readonly Metric[]): Promise<Rendere
 async function addedUp(samples: readonly Sample[]): Promise<Sample[]> {
   const series = new Map<string, Sample>()
   for (const [index, { labels = {}, value }] of samples.entries()) {
-    const key = labelPairs({ labels, value }).sort().join()
+    const key = labelsText(labels, Object.keys(labels).sort())
     series.set(key, { labels, value: (series.get(key)?.value ?? 0) + value })
     if ((index + 1) % SAMPLES_PER_STEP === 0) await ownLoopTurn()
   }
   return [...series.values()]
 }
 
-const labelPairs = ({ labels = {} }: Sample): string[] =>
-  Object.entries(labels).map(([name, value]) => `${name}="${escaped(value).replaceAll('"', '\\"')}"`)
+function labelsText(labels: Sample['labels'] = {}, names: readonly string[] = Object.keys(labels)): string {
+  let text = ''
+  for (const name of names) {
+    const value = labels[name]!
+    text += `${text && ','}${name}="${/["\\\n]/.test(value) ? escaped(value).replaceAll('"', '\\"') : value}"`
+  }
+  return text
+}
 
 const escaped = (text: string): string => text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')
 
-const numberText = (value: number): string =>
-  String(value)
-    .replace(/^Infinity/, '+Inf')
-    .replace('-Infinity', '-Inf')
+const numberText = (value: number): string => (value === Infinity ? '+Inf' : value === -Infinity ? '-Inf' : `${value}`)
