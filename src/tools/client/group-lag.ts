@@ -3,6 +3,7 @@ import { type Client, type Coordinator, check } from './client.ts'
 import { offsetsOfGroup } from './group-offsets.ts'
 import type { GroupInfo } from './group-types.ts'
 import { describeGroup } from './groups.ts'
+import { askAll } from './in-parts.ts'
 import { type FoundOffset, OFFSET_OF, tryOffsetsAt } from './offsets.ts'
 import { byTopicAndPartition, ledPartitions, partitionKey } from './topic-partitions.ts'
 
@@ -30,19 +31,9 @@ export interface FoundGroup extends Coordinator {
   readonly group: GroupInfo
 }
 
-/** The requests for this many groups are in flight together, so that they share their round trips. */
-const GROUPS_AT_ONCE = 250
-
-async function forAll<Item, Result>(items: readonly Item[], ask: (item: Item) => Promise<Result>): Promise<Result[]> {
-  const results: Result[] = []
-  while (results.length < items.length)
-    results.push(...(await Promise.all(items.slice(results.length, results.length + GROUPS_AT_ONCE).map(ask))))
-  return results
-}
-
 /** Asks the coordinators about groups of any type. A group that does not exist has the state Dead. */
 export const findGroups = (client: Client, groupIds: readonly string[]): Promise<FoundGroup[]> =>
-  forAll(groupIds, async (groupId) => {
+  askAll(groupIds, async (groupId) => {
     const coordinator = await client.findCoordinator('group', groupId)
     return { ...coordinator, group: await describeGroup(coordinator.connection, groupId) }
   })
@@ -55,7 +46,7 @@ type Committed = Awaited<ReturnType<typeof offsetsOfGroup>>
  * are shown only once.
  */
 export async function describedGroups(client: Client, found: readonly FoundGroup[]): Promise<DescribedGroup[]> {
-  const committed = await forAll(found, ({ connection, group }) => offsetsOfGroup(connection, group))
+  const committed = await askAll(found, ({ connection, group }) => offsetsOfGroup(connection, group))
   const assigned = found.flatMap(({ group }) => group.members.flatMap(({ partitions }) => partitions))
   const shown = new Set([...committed.flat(), ...assigned].map(partitionKey))
   const led = ledPartitions(await client.topics(null)).filter((partition) => shown.has(partitionKey(partition)))

@@ -55,3 +55,20 @@ export async function* inParts<Item>(client: Client, items: readonly Item[]): As
     }
   }
 }
+
+/** The requests for this many items are in flight together, so that they share their round trips. */
+const ITEMS_AT_ONCE = 250
+
+/** Asks about many items, such as groups, at once. The results keep their order, and the first failure is thrown. */
+export async function askAll<Item, Result>(
+  items: readonly Item[],
+  ask: (item: Item) => Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = []
+  while (results.length < items.length)
+    for (const one of await Promise.allSettled(items.slice(results.length, results.length + ITEMS_AT_ONCE).map(ask))) {
+      if (one.status === 'rejected') throw one.reason
+      results.push(one.value)
+    }
+  return results
+}

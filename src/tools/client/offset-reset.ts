@@ -62,9 +62,10 @@ export async function planGroup(
   const committed = await offsetsOfGroup(coordinator, info)
   const ownRows = rows?.filter((row) => row.group === undefined || row.group === group)
   const names = ownRows?.map(({ topic, partition }) => `${topic}:${partition}`) ?? topic
+  const committedKeys = new Set(committed.map(partitionKey))
   const partitions = allTopics
     ? ledPartitions(await client.topics([...new Set(committed.map(({ topic }) => topic))])).filter((partition) =>
-        committed.some((one) => partitionKey(one) === partitionKey(partition)),
+        committedKeys.has(partitionKey(partition)),
       )
     : await namedPartitions(client, names)
   const { changes, notes } = await newOffsets(client, partitions, { target, committed, rows: ownRows ?? [] })

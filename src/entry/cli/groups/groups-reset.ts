@@ -1,4 +1,5 @@
 import { alterOffsets } from '../../../tools/client/group-offsets.ts'
+import { askAll } from '../../../tools/client/in-parts.ts'
 import { type GroupChange, planGroup } from '../../../tools/client/offset-reset.ts'
 import type { ArgumentsOf, ClusterArgv } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
@@ -55,11 +56,12 @@ export async function resetOffsets(args: ResetArguments): Promise<void> {
     throw new CommandError(`${fromFile} has offsets of group ${unnamed}: name it as well, or remove its lines.`)
   const changes = await withClient(bootstrapServer, async (client) => {
     // All groups are checked before the first one is changed.
-    const plans = []
-    for (const group of groups) plans.push(await planGroup(client, group, { target, topic, allTopics, rows }, execute))
+    const plans = await askAll(groups, (group) => planGroup(client, group, { target, topic, allTopics, rows }, execute))
     for (const note of plans.flatMap(({ notes }) => notes)) process.stderr.write(`${note}\n`)
     if (execute)
-      for (const { info, changes } of plans) await alterOffsets(await client.coordinator(info.groupId), info, changes)
+      await askAll(plans, async ({ info, changes }) =>
+        alterOffsets(await client.coordinator(info.groupId), info, changes),
+      )
     return plans.flatMap((plan) => plan.changes)
   })
   process.stdout.write(formatted(changes, args))

@@ -10,6 +10,7 @@ import {
   describeConfigs,
 } from '../../../tools/client/configs.ts'
 import { listGroups } from '../../../tools/client/groups.ts'
+import { askAll } from '../../../tools/client/in-parts.ts'
 import type { GuardOptions } from '../../../tools/client/internal-topics.ts'
 import { checkAll } from '../../../tools/client/outcomes.ts'
 import { print } from './tool.ts'
@@ -74,11 +75,17 @@ export async function describeResources(client: Client, { type, name }: Entity, 
   const singular = type.slice(0, -1)
   if (name !== undefined && !showsAll && !(await names(client)).includes(name))
     return print(`The ${singular} '${name}' doesn't exist and doesn't have dynamic config.`)
-  for (const resourceName of name === undefined ? await names(client) : [name]) {
+  const answers = await askAll(name === undefined ? await names(client) : [name], async (resourceName) => {
+    const answer = describeConfigs(client, { resourceType, resourceName }, { includeSynonyms: true })
+    // As in Apache Kafka's tool, an error comes after the heading of its entity.
+    await Promise.allSettled([answer])
+    return { resourceName, answer }
+  })
+  for (const { resourceName, answer } of answers) {
     const isDefault = resourceName === ''
     if (isDefault) print(`Default configs for ${type} in the cluster are:`)
     else print(`${showsAll ? 'All' : 'Dynamic'} configs for ${singular} ${resourceName} are:`)
-    const configs = await describeConfigs(client, { resourceType, resourceName }, { includeSynonyms: true })
+    const configs = await answer
     const shown = configs.filter(({ configSource }) => showsAll || isDefault || configSource === source)
     print(...shown.sort((one, other) => (one.name < other.name ? -1 : 1)).map(configLine))
   }

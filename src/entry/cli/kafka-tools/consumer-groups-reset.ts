@@ -1,6 +1,7 @@
 import { inHashOrder, javaHash } from '../../../base/hash.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { alterOffsets } from '../../../tools/client/group-offsets.ts'
+import { askAll } from '../../../tools/client/in-parts.ts'
 import { describeForReset, INACTIVE_STATES, planGroup } from '../../../tools/client/offset-reset.ts'
 import type { TopicPartition } from '../../../tools/client/topic-partitions.ts'
 import { offsetsCsv, readOffsetsCsv } from '../groups/offsets-csv.ts'
@@ -46,23 +47,20 @@ export function checkReset(line: CommandLine): void {
 /** Implements `kafka-consumer-groups --reset-offsets` for the given groups. */
 export async function reset(client: Client, line: CommandLine, groups: readonly string[]): Promise<void> {
   const scope = scopeOf(line)
-  const changes = []
-  for (const group of inHashOrder(groups, javaHash)) {
+  const found = await askAll(inHashOrder(groups, javaHash), async (group) => {
     const coordinator = await client.coordinator(group)
     const { state } = await describeForReset(coordinator, group, line.has('execute'))
-    if (!INACTIVE_STATES.includes(state)) {
-      print(
-        '',
-        `Error: Assignments can only be reset if the group '${group}' is inactive, but the current state is ${state}.`,
-      )
-      continue
-    }
-    const plan = await planGroup(client, group, scope)
-    for (const note of plan.notes) process.stderr.write(`${note}\n`)
-    if (line.has('execute')) await alterOffsets(coordinator, plan.info, plan.changes)
-    changes.push(inHashOrder(plan.changes, partitionHash))
+    const plan = INACTIVE_STATES.includes(state) ? await planGroup(client, group, scope) : undefined
+    return { group, coordinator, state, plan }
+  })
+  for (const { group, state, plan } of found) {
+    const refusal = `Error: Assignments can only be reset if the group '${group}' is inactive, but the current state is ${state}.`
+    if (plan === undefined) print('', refusal)
+    else for (const note of plan.notes) process.stderr.write(`${note}\n`)
   }
-  const rows = changes.flat()
+  if (line.has('execute'))
+    await askAll(found, async ({ coordinator, plan }) => plan && alterOffsets(coordinator, plan.info, plan.changes))
+  const rows = found.flatMap(({ plan }) => inHashOrder(plan?.changes ?? [], partitionHash))
   if (line.has('export'))
     return void process.stdout.write(`${offsetsCsv(rows, { withGroup: line.all('group').length !== 1 })}\n`)
   const row = columns([widest(groups), widest(rows.map(({ topic }) => topic)), 10])

@@ -4,6 +4,7 @@ import type { Client } from '../../../tools/client/client.ts'
 import { ClientError } from '../../../tools/client/client-error.ts'
 import { deleteOffsets } from '../../../tools/client/group-offsets.ts'
 import { deleteGroups, type ListedGroup, listGroups } from '../../../tools/client/groups.ts'
+import { askAll } from '../../../tools/client/in-parts.ts'
 import { hasSucceeded } from '../../../tools/client/outcomes.ts'
 import { namedPartitions } from '../../../tools/client/topic-partitions.ts'
 import { type CommandLine, UsageError } from './command-line.ts'
@@ -131,9 +132,8 @@ function chosen(text: string | undefined, names: readonly string[], listName: st
 }
 
 async function remove(client: Client, _: CommandLine, groups: readonly string[]): Promise<void> {
-  const outcomes = []
-  for (const group of inHashOrder(groups, javaHash))
-    outcomes.push(...(await deleteGroups(await client.coordinator(group), [group])))
+  const removeOne = async (group: string) => deleteGroups(await client.coordinator(group), [group])
+  const outcomes = (await askAll(inHashOrder(groups, javaHash), removeOne)).flat()
   const deleted = outcomes.filter(hasSucceeded).map(({ groupId }) => `'${groupId}'`)
   if (deleted.length === outcomes.length)
     return print(`Deletion of requested consumer groups (${deleted.join(', ')}) was successful.`)
