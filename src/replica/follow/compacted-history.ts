@@ -12,7 +12,7 @@ import type { PeerReader } from '../repair/peer-reader.ts'
 
 const READ_BYTES = 1024 * 1024
 
-interface Overlap {
+export interface Overlap {
   /** The logs are known to be the same below this offset. */
   readonly sameTo: number
   /** An offset of the lowest batch that was found to differ. */

@@ -9,7 +9,7 @@ import { digestOf, fingerprintOf } from '../../log/operations/scrub/digest.ts'
 import type { Partition } from '../partition.ts'
 import type { PartitionAnswer } from '../ports.ts'
 import type { PeerReader } from '../repair/peer-reader.ts'
-import { compareRemains } from './compacted-history.ts'
+import { compareRemains, type Overlap } from './compacted-history.ts'
 import type { FetchState } from './fetch-state.ts'
 import { isDiverging } from './follower.ts'
 
@@ -38,21 +38,32 @@ export async function findOtherHistory(
   const { log, leader } = partition
   const compare = (brokerId: number, offset: number) => compareAt(partition, peers, brokerId, offset)
   const high = log.logEndOffset - 1
-  let last = await compare(leader, high)
-  if (last === 'other' || last === 'ended') {
+  let last = await compareEnd(partition, peers, high)
+  if (last.outcome === 'other' || last.outcome === 'ended') {
     // The next fetch cannot be left to find this out: by then the leader may have grown in the reused epoch.
     const answer = await peers.probe(leader, partition, lastFetchedEpoch)
-    if (answer?.errorCode !== ErrorCode.NONE) last = outcomeOf(answer?.errorCode)
+    if (answer?.errorCode !== ErrorCode.NONE) last = { outcome: outcomeOf(answer?.errorCode) }
     else if (isDiverging(answer)) return answer
-    else last = await compare(leader, high)
+    else last = await compareEnd(partition, peers, high)
   }
-  const overlap = last === 'compacted' ? await compareRemains(partition, peers, leader, log.logEndOffset) : undefined
-  if (overlap === 'later' || last === 'later') return 'later'
-  if (last !== 'other' && overlap?.otherAt === undefined) return undefined
+  const { outcome, overlap } = last
+  if (outcome !== 'other') return outcome === 'later' ? outcome : undefined
   // If a third replica agrees with this one, the leader is the odd one, which is for a round of the scrubber.
   for (const id of peers.of(partition))
     if (id !== leader && (await compare(id, overlap?.otherAt ?? high)) === 'same') return undefined
   return overlap?.sameTo ?? findFirstOther(partition, peers, high)
+}
+
+async function compareEnd(
+  partition: Partition,
+  peers: PeerReader,
+  high: number,
+): Promise<{ outcome: Outcome; overlap?: Overlap }> {
+  const outcome = await compareAt(partition, peers, partition.leader, high)
+  if (outcome !== 'compacted') return { outcome }
+  const overlap = await compareRemains(partition, peers, partition.leader, high + 1)
+  if (overlap === 'later') return { outcome: overlap }
+  return overlap?.otherAt === undefined ? { outcome: 'unknown' } : { outcome: 'other', overlap }
 }
 
 async function findFirstOther(partition: Partition, peers: PeerReader, otherAt: number): Promise<number | 'later'> {
