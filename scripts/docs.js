@@ -105,7 +105,7 @@ ${flagSections()}
 const MIB = 1024 * 1024
 const PLACES = { outside: 'outside the heap', heap: 'heap', both: 'both', 'page cache': 'page cache' }
 
-function memoryBudgets() {
+function memoryPage() {
   const sizes = [128, 256, 512, 1024, 2048, 4096]
   const homeOf = (mib, isTiered = false) => {
     const heapBytes = Math.max(256, mib / 2) * MIB
@@ -122,21 +122,24 @@ function memoryBudgets() {
     return [`\`${name}\``, what, PLACES[place], per, ...limits]
   })
   const counts = sizes.map((mib) => number(maxReplicasOf(homeOf(mib))))
-  return `# Memory budgets
+  return withParts('docs/memory.md', {
+    replicas: table(['Memory in MiB', ...sizes.map(number)], [['Most replicas of a broker', ...counts]]),
+    budgets: table(['Budget', 'Holds', 'Where', 'For each', ...sizes.map(number)], rows),
+  })
+}
 
-${GENERATED}
-
-The limits in MiB, for one node without replicas or schemas. A range goes from a budget's share to what it may
-[borrow](memory.md#how-it-is-divided) while the others are empty. [Limits](limits.md) says what happens at each. The three rows
-of tiered storage exist only with it, and then lower the others. \`codecThreads\` has no share: it may take half of
-what neither stored state nor the other buffers need. \`schemas\` is at most 64 MiB unless you raise \`odradek.schema.registry.max.bytes\`.
-
-${table(['Budget', 'Holds', 'Where', 'For each', ...sizes.map(number)], rows)}
-
-## Replicas
-
-${table(['Memory in MiB', ...sizes.map(number)], [['Most replicas of a broker', ...counts]])}
-`
+/** Returns a page in which the text between the markers of each named part is replaced. */
+function withParts(page, parts) {
+  return Object.entries(parts).reduce(
+    (text, [name, part]) => {
+      const [start, end] = [`<!-- Written by npm run docs: ${name}. -->`, '<!-- End of the written part. -->']
+      const from = text.indexOf(start)
+      const to = text.indexOf(end, from)
+      if (from < 0 || to < 0) throw new Error(`${page} lacks the lines ${start} and ${end}`)
+      return `${text.slice(0, from)}${start}\n\n${part}\n\n${text.slice(to)}`
+    },
+    readFileSync(pathOf(page), 'utf8'),
+  )
 }
 
 /** Returns `0-3, 7` for the versions 0, 1, 2, 3 and 7. */
@@ -222,7 +225,7 @@ function fail(message) {
 const pages = {
   'docs/configuration-reference.md': configurationReference(),
   'docs/flags.md': flags(),
-  'docs/memory-budgets.md': memoryBudgets(),
+  'docs/memory.md': memoryPage(),
   'docs/served-apis.md': servedApis(),
   [SENT_VERSIONS]: sentVersions(),
 }

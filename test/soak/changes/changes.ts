@@ -15,7 +15,7 @@ type Start = (site: Site) => Promise<unknown>
 
 const fileOfSystemd = (): string[] => [
   ...new Section('Several processes', 'cluster.md').next('properties').filter((line) => !line.startsWith('#')),
-  ...new Section('Running as a systemd service', 'systemd.md').next('properties'),
+  ...new Section('Running as a systemd service', 'cluster.md').next('properties'),
 ]
 
 const development: Start = (site) => {

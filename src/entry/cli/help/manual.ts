@@ -10,7 +10,7 @@ const PAGES: Readonly<Record<string, string>> = {
   compose: 'docker.md',
   doctor: 'findings.md',
   watch: 'watch.md',
-  trace: 'trace.md',
+  trace: 'watch.md',
   console: 'console.md',
   schemas: 'schema-registry.md',
   dump: 'dump.md',
