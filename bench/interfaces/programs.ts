@@ -34,15 +34,15 @@ function codecOf(format: string): { front: Buffer; encode(json: object): Buffer;
   }
 }
 
-/** Gives each topic a group of the same name. kafkajs would have to join each group. */
+/** Creates a group for each item of `topics`. kafkajs would have to join each group. */
 async function commitOffsets(address: string, topics: readonly string[], indexes: readonly number[]): Promise<void> {
   // The peers must not pay for loading these modules.
   const { API_KEY } = await import('../../protocol/api/index.ts')
   const [connection] = await (await import('../connection.ts')).Connection.openMany(address, 1)
   const partitions = indexes.map((partitionIndex) => ({ partitionIndex, committedOffset: 0, committedMetadata: '' }))
-  for (const name of topics) {
-    const request = { groupId: name, generationIdOrMemberEpoch: -1, topics: [{ name, partitions }] }
-    await connection!.call(API_KEY.FIND_COORDINATOR, 2, { key: name, keyType: 0 })
+  for (const [at, name] of topics.entries()) {
+    const request = { groupId: `group-${at}`, generationIdOrMemberEpoch: -1, topics: [{ name, partitions }] }
+    await connection!.call(API_KEY.FIND_COORDINATOR, 2, { key: request.groupId, keyType: 0 })
     while ((await connection!.call(API_KEY.OFFSET_COMMIT, 8, request)).topics[0]!.partitions[0]!.errorCode !== 0);
   }
   connection!.close()
@@ -73,18 +73,25 @@ const PROGRAMS: Record<string, (...args: string[]) => Promise<void>> = {
     })
   },
 
-  async populate(address, count) {
-    const names = Array.from({ length: Number(count) }, (_, at) => `topic-${at}`)
+  /** Creates topics, and groups that each have the offsets of one topic. Topics of several partitions get a record in each. */
+  async populate(address, topicCount, partitionCount, groupCount) {
+    const names = Array.from({ length: Number(topicCount) }, (_, at) => `topic-${at}`)
+    const partitions = Array.from({ length: Number(partitionCount) }, (_, at) => at)
     const [admin, producer] = [clientOf(address).admin(), await producerOf(address)]
-    const partitions = [0, 1, 2, 3, 4, 5]
-    while (names.length > 0) {
-      const topics = names.splice(0, 250)
-      await admin.createTopics({ topics: topics.map((topic) => ({ topic, numPartitions: 6 })), timeout: 60_000 })
-      const messagesOf = (topic: string) =>
-        partitions.map((partition) => ({ partition, key: `${topic}/${partition}`, value: '{}' }))
-      await producer.sendBatch({ topicMessages: topics.map((topic) => ({ topic, messages: messagesOf(topic) })) })
-      await commitOffsets(address, topics, partitions)
+    const messagesOf = (topic: string) =>
+      partitions.map((partition) => ({ partition, key: `${topic}/${partition}`, value: '{}' }))
+    for (let from = 0; from < names.length; from += 500) {
+      const topics = names.slice(from, from + 500)
+      const numPartitions = partitions.length
+      await admin.createTopics({ topics: topics.map((topic) => ({ topic, numPartitions })), timeout: 60_000 })
+      if (numPartitions > 1)
+        await producer.sendBatch({ topicMessages: topics.map((topic) => ({ topic, messages: messagesOf(topic) })) })
     }
+    await commitOffsets(
+      address,
+      Array.from({ length: Number(groupCount) }, (_, at) => names[at % names.length]!),
+      partitions,
+    )
     await Promise.all([admin.disconnect(), producer.disconnect()])
   },
 

@@ -98,28 +98,34 @@ const wait =
   (stage, size) =>
     stage.run([...NODE, 'wait', stage.root, when, `${size}`])
 
-/** Creates topics of six partitions with one record each, and for each topic a group that has an offset in it. */
-const populate = (stage: Stage, topics: number) => stage.run([...NODE, 'populate', stage.near, `${topics}`])
+const populate = (stage: Stage, topics: number, partitions: number, groups: number) =>
+  stage.run([...NODE, 'populate', stage.near, ...[topics, partitions, groups].map(String)])
 
-const ofTopics = (name: string, where: 'near' | 'far', ...args: string[]): Row => ({
+/** What the size counts. Creating partitions takes most of the bench's time, so a row gets only those that it needs. */
+const WITH = {
+  groups: (stage: Stage, size: number) => populate(stage, Math.min(size, 500), 6, size),
+  topics: (stage: Stage, size: number) => populate(stage, size, 1, 0),
+  'busy topics': (stage: Stage, size: number) => populate(stage, size, 6, size),
+}
+
+const command = (name: string, many: keyof typeof WITH, where: 'near' | 'far', line: string): Row => ({
   name,
   size: 500,
   judgedBy: where === 'far' ? 'wall' : 'both',
-  prepare: populate,
-  ours: (stage) => stage.odradek([...args, '--bootstrap-server', stage[where]]),
+  prepare: WITH[many],
+  ours: (stage) => stage.odradek([...line.split(' '), '--bootstrap-server', stage[where]]),
 })
 
 const ofRoute = (name: string, urls: (stage: Stage) => string[]): Row => ({
   name,
   size: 500,
   judgedBy: 'both',
-  prepare: populate,
+  prepare: WITH['busy topics'],
   ours: (stage) => stage.run(['curl', '--silent', '--show-error', '--fail', '--fail-early', ...urls(stage)]),
 })
 
-const RESET_ALL = 'kafka-consumer-groups --reset-offsets --all-groups --all-topics --to-latest --execute'
-const DELETE_ALL = 'kafka-consumer-groups --delete --all-groups'
-const ALL_CONFIGS = 'kafka-configs --describe --entity-type topics'
+const ALL_GROUPS = 'kafka-consumer-groups --all-groups'
+const RESET = '--reset-offsets --all-topics --to-latest --execute'
 
 export const ROWS: readonly Row[] = [
   produce('`produce` to 100 partitions, 20 ms away', 100_000, 100, 'far', 4),
@@ -166,7 +172,7 @@ export const ROWS: readonly Row[] = [
     name: '`topics list`',
     size: 40,
     judgedBy: 'wall',
-    prepare: populate,
+    prepare: WITH.topics,
     ours: (stage) => bestOfFive(() => stage.odradek(['topics', 'list', '-b', stage.near])),
     peer: {
       name: '`node -e 0`',
@@ -174,17 +180,11 @@ export const ROWS: readonly Row[] = [
       work: (stage) => bestOfFive(() => stage.run([process.execPath, '-e', '0'])),
     },
   },
-  ofTopics(
-    '`kafka-consumer-groups --describe --all-groups`',
-    'near',
-    'kafka-consumer-groups',
-    '--describe',
-    '--all-groups',
-  ),
-  ofTopics('`trace`', 'near', 'trace', 'topic-1/1'),
-  ofTopics('`kafka-consumer-groups --reset-offsets --all-groups`, 20 ms away', 'far', ...RESET_ALL.split(' ')),
-  ofTopics('`kafka-consumer-groups --delete --all-groups`, 20 ms away', 'far', ...DELETE_ALL.split(' ')),
-  ofTopics('`kafka-configs --describe` for all topics, 20 ms away', 'far', ...ALL_CONFIGS.split(' ')),
+  command('`kafka-consumer-groups --describe`', 'groups', 'near', `${ALL_GROUPS} --describe`),
+  command('`kafka-consumer-groups --reset-offsets`, 20 ms away', 'groups', 'far', `${ALL_GROUPS} ${RESET}`),
+  command('`kafka-consumer-groups --delete`, 20 ms away', 'groups', 'far', `${ALL_GROUPS} --delete`),
+  command('`kafka-configs --describe`, 20 ms away', 'topics', 'far', 'kafka-configs --describe --entity-type topics'),
+  command('`trace`', 'busy topics', 'near', 'trace topic-1/1'),
   ofRoute("The console's first Flow", (stage) => [`${stage.console}/api/flow`]),
   ofRoute('Ten scrapes of `/metrics`', (stage) => Array(10).fill(`${stage.controls}/metrics`)),
 ]
