@@ -1,7 +1,5 @@
 import type { Job, Outcome } from './jobs/jobs.ts'
 
-export const SCHEMAS_TOPIC = '_schemas'
-
 /**
  * A position in the log of `_schemas`. It includes the topic id, which changes if the topic is deleted and created
  * again.
