@@ -12,14 +12,14 @@ const OUTAGE = 'time without service'
 const WITHOUT_HARM = { harms: { errors: [] } }
 
 /**
- * Deliberate differences, each as `{ release, cases: RegExp, kind, note }`. `note` quotes the line under "When you
- * upgrade" in CHANGELOG.md or docs/upgrading.md that tells users of it.
+ * Deliberate differences, each as `{ release, cases: RegExp, kind, note }`. `note` quotes the line under "What you
+ * must do" in CHANGELOG.md that tells users of it.
  */
 const ACCEPTED = []
 
-const upgradeNotes = ['CHANGELOG.md', 'docs/upgrading.md']
-  .flatMap((page) => readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8').split(/^#+ /m))
-  .filter((section) => section.startsWith('When you upgrade'))
+const upgradeNotes = readFileSync(new URL('../../CHANGELOG.md', import.meta.url), 'utf8')
+  .split(/^#{1,3} /m)
+  .filter((section) => section.startsWith('What you must do'))
   .join('')
 for (const { note } of ACCEPTED) assert(note && upgradeNotes.includes(note), `the upgrade notes lack "${note}"`)
 
