@@ -39,7 +39,8 @@ export const START_OPTIONS = {
   config: { alias: 'config-file', type: 'string', describe: 'a server.properties or .env file' },
   profile: {
     choices: PROFILES,
-    describe: 'set of defaults [default: development, or production if a controller quorum is configured]',
+    describe:
+      'set of defaults [default: production if a controller quorum is configured, except in a lone container; else development]',
   },
   breakpoints: {
     type: 'boolean',

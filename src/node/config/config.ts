@@ -112,7 +112,7 @@ const nodeConfigTable = configTable({
   'odradek.profile': enumeration({
     default: null,
     values: PROFILES,
-    doc: 'Set of defaults: development or production. Unset: production if controller.quorum.voters or controller.quorum.bootstrap.servers is set.',
+    doc: 'Set of defaults: development or production. Unset: production if controller.quorum.voters or controller.quorum.bootstrap.servers is set, except in a container of the image that is the only node of its cluster.',
   }),
   'odradek.as.version': enumeration({
     default: null,
