@@ -21,7 +21,8 @@ export class Section {
   constructor(heading: string, page = 'changes.md') {
     const text = textOf(page).split(`# ${heading}\n`)[1] ?? ''
     this.#heading = heading
-    this.#blocks = [...text.split(/^#+ /m)[0]!.matchAll(/^```(\w+)\n(.*?)\n```/gms)]
+    // A line with a single # is a comment in a block.
+    this.#blocks = [...text.split(/^##+ /m)[0]!.matchAll(/^```(\w+)\n(.*?)\n```/gms)]
   }
 
   /** Returns the lines of the next block. */
