@@ -193,10 +193,7 @@ t.test('an id is taken from every context, with the references in that context',
   for (const flags of [['--schema-registry', broker.schemaRegistryUrl!], []]) {
     const { dir } = await dump('--topic', 'orders', ...flags)
     const { schemas } = (await Dump.open(dir)).manifest
-    t.same(
-      new Set(schemas.map(({ guid: _, ...version }) => version)),
-      new Set(used),
-    )
+    t.same(new Set(schemas.map(({ guid: _, ...version }) => version)), new Set(used))
     const url = (await restored(t, dir)).schemaRegistryUrl
     t.same(await rest(url, 'GET /schemas/ids/1?subject=:.team:'), { schema: '"string"', references })
   }
