@@ -5,7 +5,6 @@ import { collidingName } from './topics-delta.ts'
 export const METADATA_TOPIC = '__cluster_metadata'
 /** Lists the segments in tiered storage. To clients it is an ordinary topic, as in Apache Kafka. */
 export const REMOTE_METADATA_TOPIC = '__remote_log_metadata'
-export const SCHEMAS_TOPIC = '_schemas'
 
 export const MAX_NAME_LENGTH = 249
 const LEGAL = /^[a-zA-Z0-9._-]+$/

@@ -6,6 +6,7 @@ import { parseHttpAddress } from '../http/address.ts'
 import type { Login } from '../http/guards.ts'
 
 export const DEFAULT_REGISTRY_PORT = 8081
+export const SCHEMAS_TOPIC = '_schemas'
 
 export const COMPATIBILITY_LEVELS = [
   'NONE',

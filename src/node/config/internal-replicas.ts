@@ -1,7 +1,8 @@
 // An internal topic keeps the replicas with which it is created, so it waits for its brokers, as in Apache Kafka.
 import { INTERNAL_TOPICS } from '../../api/internal-topics.ts'
-import { REMOTE_METADATA_TOPIC, SCHEMAS_TOPIC } from '../../metadata/topic-names.ts'
+import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
 import type { MetadataQuorum } from '../../quorum/metadata-quorum.ts'
+import { SCHEMAS_TOPIC } from '../../registry/config.ts'
 import type { ResolvedConfig } from './config.ts'
 import { PROFILE_KEY } from './profiles.ts'
 

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { INTERNAL_TOPICS } from '../../../src/api/internal-topics.ts'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
-import { SCHEMAS_TOPIC } from '../../../src/metadata/topic-names.ts'
+import { SCHEMAS_TOPIC } from '../../../src/registry/config.ts'
 import { isInternal } from '../../../src/tools/client/internal-topics.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { routesAt } from '../console/routes.ts'

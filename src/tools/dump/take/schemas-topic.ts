@@ -3,7 +3,7 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { readRecords } from '../../../../protocol/records/record.ts'
-import { SCHEMAS_TOPIC } from '../../../metadata/topic-names.ts'
+import { SCHEMAS_TOPIC } from '../../../registry/config.ts'
 import { RegistryState } from '../../../registry/state.ts'
 import { replay } from '../../../registry/topic-records.ts'
 import type { Client } from '../../client/client.ts'

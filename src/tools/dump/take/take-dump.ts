@@ -1,7 +1,7 @@
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../../../protocol/wire/uuid.ts'
 import { ObjectStoreError } from '../../../base/object-store.ts'
-import { SCHEMAS_TOPIC } from '../../../metadata/topic-names.ts'
+import { SCHEMAS_TOPIC } from '../../../registry/config.ts'
 import type { ImportedVersion } from '../../../registry/import.ts'
 import type { RegistryClient } from '../../../registry/records/registry-client.ts'
 import type { RegistryState } from '../../../registry/state.ts'
