@@ -73,6 +73,11 @@ export interface PeerOptions {
   connectTimeoutMs?: number
   /** The maximum time between a call to `send` and the arrival of the response. */
   requestTimeoutMs?: number
+  /**
+   * If true, a request's time limit begins again with each earlier response, and after the throttle that one announces.
+   * A slow link or a quota then fails no request that only waits for its turn.
+   */
+  isPatient?: boolean
 }
 
 /**
@@ -101,7 +106,7 @@ export interface SendOptions {
 /** A request that is waiting for its response. */
 interface Pending {
   readonly correlationId: number
-  readonly timer: Timer
+  readonly timer: Pick<Timer, 'cancel'>
   resolve(frame: Buffer): void
   fail(error: PeerError): void
 }
@@ -125,6 +130,8 @@ export class Peer {
   readonly #closeHooks: (() => void)[] = []
   #nextCorrelationId: number
   #answeredMs = 0
+  /** The broker reads no request until then (KIP-219). */
+  #throttledUntilMs = 0
   #flushScheduled = false
   #closed: PeerError | undefined
   /** Whether a SASL exchange is in progress. Other requests are held back until it ends. */
@@ -232,6 +239,8 @@ export class Peer {
     const frame = await this.#exchange(apiByKey(key), version, body, options.timeoutMs)
     if (this.#options.slabs !== undefined) this.#returned.push(frame)
     const response = this.#decode(apiByKey(key), version, frame)
+    const { throttleTimeMs = 0 } = response as { throttleTimeMs?: number }
+    if (throttleTimeMs > 0) this.#throttledUntilMs = this.#answeredMs + throttleTimeMs
     const doubt = this.#options.check?.answered(response)
     if (doubt !== undefined) this.#abort(doubt)
     return response
@@ -339,11 +348,11 @@ export class Peer {
   }
 
   #exchange(api: Api, version: number, body: unknown, timeoutMs: number | undefined, place?: 'ahead'): Promise<Buffer> {
-    const { requestTimeoutMs = 30_000, system } = this.#options
+    const { requestTimeoutMs = 30_000 } = this.#options
     const limitMs = timeoutMs ?? requestTimeoutMs
     return new Promise((resolve, reject) => {
       let expired = false
-      const timer = system.timers.after(limitMs, () => {
+      const timer = this.#timeLimit(limitMs, () => {
         expired = true
         const where = formatHostPort(this.address)
         reject(new PeerError('ETIMEDOUT', `${where} did not answer ${api.name} within ${Math.round(limitMs)} ms`))
@@ -366,6 +375,20 @@ export class Peer {
         fail(error)
       }
     })
+  }
+
+  #timeLimit(limitMs: number, expire: () => void): Pick<Timer, 'cancel'> {
+    const { timers, clock } = this.#options.system
+    if (!this.#options.isPatient) return timers.after(limitMs, expire)
+    let sinceMs = clock.monotonicMs()
+    const check = (): void => {
+      const turnMs = Math.max(this.#answeredMs, this.#throttledUntilMs)
+      if (turnMs <= sinceMs) expire()
+      else timer = timers.after(Math.max(0, turnMs + limitMs - clock.monotonicMs()), check)
+      sinceMs = turnMs
+    }
+    let timer = timers.after(limitMs, check)
+    return { cancel: () => timer.cancel() }
   }
 
   /**

@@ -15,8 +15,9 @@ const SERVED: [number, number, number][] = [
   [API_KEY.API_VERSIONS, 0, 4],
 ]
 
-function metadataReply({ header }: IncomingRequest, clusterId: string): Reply {
+function metadataReply({ header }: IncomingRequest, clusterId: string, throttleTimeMs = 0): Reply {
   const chunks = encodeResponse(apiByKey(API_KEY.METADATA), header.apiVersion, header.correlationId, {
+    throttleTimeMs,
     brokers: [],
     clusterId,
     controllerId: 1,
@@ -211,6 +212,34 @@ t.test('requests beyond the limit of 256 in flight wait, and are sent in order',
   await settle()
   t.equal(await rejected, 'ECLOSED', 'waiting requests fail as well')
   t.same(held, [])
+})
+
+t.test("a patient Peer counts a request's time from its turn, and still notices silence", async (t) => {
+  const answers: ((throttleTimeMs: number) => void)[] = []
+  const { open, time } = await world(
+    (request) => new Promise((resolve) => answers.push((forMs) => resolve(metadataReply(request, 'ok', forMs)))),
+  )
+  const peer = await open({ requestTimeoutMs: 1000, isPatient: true })
+  const outcomes: unknown[] = []
+  for (let count = 0; count < 4; count++)
+    peer.send(API_KEY.METADATA, { topics: [] }).then(
+      ({ clusterId }) => outcomes.push(clusterId),
+      ({ code }) => outcomes.push(code),
+    )
+  for (const [afterMs, throttleTimeMs] of [
+    [900, 0],
+    [900, 5000],
+    [5900, 0],
+  ] as const) {
+    await time.run(afterMs)
+    answers.shift()!(throttleTimeMs)
+    await time.run(0)
+  }
+  await time.run(900)
+  t.same(outcomes, ['ok', 'ok', 'ok'])
+  await time.run(100)
+  t.same(outcomes, ['ok', 'ok', 'ok', 'ETIMEDOUT'])
+  peer.close()
 })
 
 t.test('a response with a wrong correlation id closes the connection', async (t) => {

@@ -21,7 +21,7 @@ const COMMANDS = new Map<string | undefined, () => Promise<Command>>([
 ])
 
 /** Help and completion need all commands. */
-const NEEDS_ALL = /^(help|-h|--help|--get-yargs-completions)$/
+const NEEDS_ALL = /^(help$|-[a-zA-Z]*h|--help|--get-yargs-completions)/
 
 /** Returns false if the command line is one for the whole program. */
 export function maybeRun(args: readonly string[]): boolean {

@@ -17,6 +17,8 @@ import { leaderOf, NO_LEADER, partitionKey, partitionText, type TopicPartition }
 export const BATCH_BYTES: number = 512 * 1024
 /** A request takes no further batch beyond this size, which is the default of the Java client. */
 const REQUEST_BYTES = 1024 * 1024
+/** The size of requests until one is answered soon, since each must cross a slow link within the time limit. */
+const SLOW_REQUEST_BYTES = 256 * 1024
 /** A broker gets producer ids from the controller. This is time enough for the election of a new one. */
 const PRODUCER_ID_WAIT_MS = 10_000
 
@@ -94,6 +96,7 @@ export class BatchSender {
   /** Undefined before the first batch, and null if batches have no producer id. */
   #identity: ProducerIdentity | null | undefined
   #queuedBytes = 0
+  #requestBytes = SLOW_REQUEST_BYTES
   #isRecovering = false
   /** The time limit of the retries runs until this partition has confirmed a batch. */
   #failingSince: PartitionQueue | undefined
@@ -161,8 +164,10 @@ export class BatchSender {
       [...this.#busy],
       ({ topic, partition }) => this.#leaders.get(topic)!.get(partition) ?? NO_LEADER,
     )
+    // With acks=0 a refusal closes the connection, and all requests behind it would be lost.
+    const maxRequests = this.#options.acks === ACKS.NONE ? 1 : MAX_IN_FLIGHT
     for (const [leaderId, queues] of byLeader) {
-      while ((this.#requests.get(leaderId) ?? 0) < MAX_IN_FLIGHT) {
+      while ((this.#requests.get(leaderId) ?? 0) < maxRequests) {
         const request = this.#nextRequest(leaderId, queues)
         if (request.length === 0) break
         this.#countRequest(leaderId, 1)
@@ -194,10 +199,13 @@ export class BatchSender {
     const request: Sending[] = []
     let bytes = 0
     for (const queue of queues) {
-      const item = queue.next(leaderId, this.#identity!, this.limits.get(queue.topic) ?? BATCH_BYTES)
+      const limit = this.limits.get(queue.topic) ?? BATCH_BYTES
+      const item = queue.next(leaderId, this.#identity!, limit)
       if (item === undefined) continue
-      bytes += item.batch.sizeBytes
-      if (bytes > REQUEST_BYTES && request.length > 0) break
+      // A record that may be too large goes alone, since a closed connection does not say which batch was refused.
+      const goesAlone = this.#options.acks === ACKS.NONE && item.batch.sizeBytes > limit
+      bytes += goesAlone ? Number.POSITIVE_INFINITY : item.batch.sizeBytes
+      if (bytes > this.#requestBytes && request.length > 0) break
       queue.begin(item, this.topics.get(queue.topic)!.topicId, leaderId, this.#identity!)
       request.push({ queue, item })
       this.#busy.delete(queue)
@@ -210,6 +218,8 @@ export class BatchSender {
     const { topic, partition } = request[0]!.queue
     let leader: Connection | undefined
     let errors: (Error | undefined)[]
+    const { clock } = this.#client.system
+    const startMs = clock.monotonicMs()
     try {
       leader = await leaderOf(this.#client, { topic, partition, leaderId })
       const batches = request.map(({ queue: { topic, partition }, item: { batch, stamp } }) => {
@@ -223,6 +233,8 @@ export class BatchSender {
     } catch (error) {
       errors = request.map(() => error as Error)
     }
+    const isSoon = clock.monotonicMs() - startMs < this.#client.timeoutMs / 8
+    this.#requestBytes = isSoon ? REQUEST_BYTES : SLOW_REQUEST_BYTES
     for (const [at, { queue, item }] of request.entries()) {
       const error = errors[at]
       queue.end(item, error === undefined)

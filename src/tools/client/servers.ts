@@ -107,6 +107,7 @@ export async function connect(system: System, address: HostPort, options: Client
   const limits = { connectTimeoutMs: limitMs, requestTimeoutMs: limitMs }
   try {
     return await new Connector(system, security).connect(address, {
+      isPatient: true,
       clientId,
       software,
       ...limits,

@@ -129,3 +129,14 @@ t.test('produce waits for a topic that its request creates, but not if the broke
   t.match(await runCommand(['produce', 'new', '-b', strict.bootstrapServers], 'a\n'), { code: 1 })
   t.equal(counter.hits, 1)
 })
+
+t.test('with acks=0, a record that is too large takes no other record with it', async (t) => {
+  const topics = { small: { partitions: 10, config: { 'max.message.bytes': 2000 } } }
+  const { broker } = await start(t, topics)
+  const lines = Array.from({ length: 2000 }, (_, at) => 'x'.repeat(at % 500 === 3 ? 3000 : 100))
+  t.match(await runCommand(['produce', 'small', '--acks', '0', '-b', broker.bootstrapServers], lines.join('\n')), {
+    code: 1,
+    stderr: /lost with acks=0: 4\.\nRecords acknowledged before this error: 1996\./,
+  })
+  t.equal((await broker.messages('small')).length, 1996)
+})
