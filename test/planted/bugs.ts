@@ -39,12 +39,14 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'out-of-order-behind-a-refusal',
     breaks: 'a batch that was in flight behind a refused one gets the same error',
+    ownTests: ['test/replica/serve/recent-refusals.test.ts'],
     simulatorFlags: ['--minutes', '0.3'],
     patches: [{ file: 'src/replica/serve/recent-refusals.ts', find: 'refusal && batch &&', replace: 'false &&' }],
   },
   {
     name: 'throttle-keeps-follower-out',
     breaks: 'no throttle keeps a follower that has all committed records out of the ISR',
+    ownTests: ['test/replica/replication-quota.long.test.ts'],
     simulatorFlags: ['--minutes', '0.3'],
     patches: [{ file: 'src/replica/replication-quota.ts', find: 'remote === undefined ||', replace: 'true ||' }],
   },
