@@ -153,6 +153,7 @@ t.test(
       logger: silentLogger,
       clusterId: 'cluster',
       controllerId: () => 1,
+      fewestReplicas: () => 1,
       createTopic: async () => {
         asked++
         throw new ProtocolError(ErrorCode.REQUEST_TIMED_OUT)

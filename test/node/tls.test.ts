@@ -281,7 +281,7 @@ t.test(
     const stalled = net.connect(listening.bound.port, '127.0.0.1').resume()
     stalled.write(Buffer.of(0x16, 3, 1))
     await once(stalled, 'close')
-    t.strictSame(outcomes, [{ problem: 'it was not complete after 20 ms' }])
+    t.strictSame(outcomes, [{ problem: 'it was not complete after 20 ms', isAbandoned: false }])
     server.timeoutMs = 30_000
     const connect = (algorithm: string) => {
       const properties = {

@@ -80,7 +80,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'created-topic-is-always-answered',
     breaks: "a key gives Apache Kafka's answer to the request that creates a topic",
     tests: ['test/api/auto-create-warning.test.ts'],
-    patches: [{ file: 'src/api/03-metadata.ts', find: 'isWithheld ? undefined : ', replace: '' }],
+    patches: [{ file: 'src/api/03-metadata.ts', find: 'withheld?.has(name)', replace: 'false' }],
   },
   {
     name: 'correlation-id-overflows',

@@ -15,7 +15,7 @@ import { batchOf } from '../harness.ts'
 
 /**
  * Returns a function that sends requests to a dispatcher with broken services. Every call to one of those services
- * throws `failure`.
+ * throws `failure`, except the note of a refused batch.
  */
 function broken(failure: Error) {
   const fail = () => {
@@ -25,6 +25,7 @@ function broken(failure: Error) {
   const known: Record<string, unknown> = {
     logger: silentLogger,
     image: fail,
+    replicas: new Proxy({}, { get: (_, name) => (name === 'refuseBatch' ? () => {} : fail) }),
     requests: undefined,
     memory: undefined,
     faults: undefined,
