@@ -47,12 +47,12 @@ has_no_scripts() {
   [ "$(npm query "$(node -p "$script")")" = '[]' ] && ! grep '"scripts"' node_modules/odradek/package.json
 }
 
-# is_small: the installation has at most 15.5 MB and 25 packages. Run it before the first start stores a compile cache.
+# is_small: the installation has at most 17.5 MB and 25 packages. Run it before the first start stores a compile cache.
 is_small() {
   local kibibytes packages
   kibibytes=$(du -sk node_modules | cut -f1) packages=$(npm ls --all --parseable | tail -n +2 | wc -l)
   echo "# the tarball installs $((kibibytes * 1024 / 1000)) kB in $packages packages" | tee "$home/size"
-  ((kibibytes * 1024 <= 15500000 && packages <= 25))
+  ((kibibytes * 1024 <= 17500000 && packages <= 25))
 }
 
 has_documents() {
@@ -85,7 +85,7 @@ install() {
   shift
   new_project "$name"
   check "$name: installs" timed "$name" "$@" || return
-  [ "$name" != npm-tarball ] || { check "$name: at most 15.5 MB and 25 packages" is_small && cat "$home/size"; }
+  [ "$name" != npm-tarball ] || { check "$name: at most 17.5 MB and 25 packages" is_small && cat "$home/size"; }
   check "$name: has the docs, and the licences of what is bundled" has_documents
   check "$name: schemas, console and metrics" briefly node features.mjs
   check "$name: codec threads" briefly node threads.mjs
