@@ -12,7 +12,10 @@ def controls(root, url):
 
 
 def produce(root, url):
-    controls(root, url).produce("orders", [{"value": json.loads(line)} for line in sys.stdin])
+    records = [{"value": json.loads(line)} for line in sys.stdin]
+    # One call takes at most 32 MiB.
+    for start in range(0, len(records), 100_000):
+        controls(root, url).produce("orders", records[start : start + 100_000])
 
 
 def messages(root, url, count):
