@@ -14,7 +14,7 @@ import { LiveConfig } from '../../../src/node/config/live-config.ts'
  * Matches the source files that only validate config values. The search for uses of config keys skips these files,
  * because a key may be validated and still have no effect.
  */
-const CHECKS = /(broker-values|group-config|key-rules)\.ts$/
+const CHECKS = /(broker-values|group-config|key-rules|restrictions)\.ts$/
 /**
  * Matches the source files of the command-line tools, which are Kafka clients. The search for uses of config keys skips
  * these files, because a client property may have the same name as a broker config key.

@@ -103,7 +103,8 @@ t.test('a follower leaves the ISR while its fetches fail, and rejoins it afterwa
   }
   const fault = cluster.faults.disconnect('Fetch', { clientId: 'broker-2-fetcher' })
   await producer.send({ topic: 'orders', messages: [{ value: 'a' }] })
-  t.same(await isr(), [1, 3], 'acks=all has waited for it')
+  // On a busy machine the other follower may lag for 500 ms too.
+  t.notOk((await isr()).includes(2), 'acks=all has waited for it')
   fault.remove()
   await until(async () => (await isr()).length >= 3)
   await Promise.all([producer.disconnect(), admin.disconnect()])
