@@ -82,12 +82,14 @@ t.test('whichever requests fail, order holds, and an error states a true count',
     const { code, stderr } = await runCommand(['produce', 'a', '--acks', acks, '-b', broker.bootstrapServers], input)
     const { count, wrong } = await stored(broker.bootstrapServers, 'a')
     t.strictSame(wrong, [], title)
-    if (code === 0 || acks === 'all') {
+    // The injected error can hit a single record, or a batch that may be stored already. Neither can be split.
+    const cannotSplit = stderr.includes('MESSAGE_TOO_LARGE')
+    if (code === 0 || (acks === 'all' && !cannotSplit)) {
       t.strictSame([code, count], [0, lines], `${title} ${stderr}`)
       continue
     }
     const [unknown, confirmed] = [/(\d+) records? may or may not/, /before this error: (\d+)/].map((text) =>
-      Number(text.exec(stderr)?.[1]),
+      Number(text.exec(stderr)?.[1] ?? 0),
     )
     t.ok(confirmed! <= count && count <= confirmed! + unknown!, `${title}: ${count} are stored. ${stderr}`)
   }
