@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts'
+import { countWhile } from '../../base/count-while.ts'
 import { LogChanges } from '../changes.ts'
-import { countWhile } from './indexes/index-file.ts'
 import type { Segment } from './segment.ts'
 
 /** With the default index interval, a log of this size has no entry in its offset index. */

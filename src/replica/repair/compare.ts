@@ -2,6 +2,7 @@
 
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
+import { countWhile } from '../../base/count-while.ts'
 import { DiskError } from '../../base/disk.ts'
 import { takeMark } from '../../log/changes.ts'
 import type { Log } from '../../log/log.ts'
@@ -13,7 +14,6 @@ import {
   type StoredFingerprint,
 } from '../../log/operations/scrub/digest.ts'
 import type { ScrubPace } from '../../log/operations/scrub/pace.ts'
-import { countWhile } from '../../log/segment/indexes/index-file.ts'
 import type { Stretch } from '../../log/segment/scan-segment.ts'
 import type { Segment } from '../../log/segment/segment.ts'
 import { addDisowned } from '../../log/segment/segment-damage.ts'

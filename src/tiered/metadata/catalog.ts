@@ -1,6 +1,6 @@
 import { SEGMENT_STATE, type SegmentRecord } from '../../../protocol/tiered/index.ts'
 import { assert } from '../../base/assert.ts'
-import { countWhile } from '../../log/segment/indexes/index-file.ts'
+import { countWhile } from '../../base/count-while.ts'
 import type { DescribedSegment, SegmentName, StoredPartition } from '../store/segment-store.ts'
 
 const { COPY_STARTED, COPY_FINISHED, DELETE_STARTED, DELETE_FINISHED } = SEGMENT_STATE

@@ -1,8 +1,8 @@
 // After an unclean election the store has records that the log has lost, at offsets that it uses again. A record in the
 // store belongs to a log only if both give its offset the same leader epoch.
 import type { EpochEntry } from '../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
+import { countWhile } from '../../base/count-while.ts'
 import type { Log } from '../../log/log.ts'
-import { countWhile } from '../../log/segment/indexes/index-file.ts'
 import type { Catalog, RemoteSegment } from './catalog.ts'
 
 export type Epochs = readonly Readonly<EpochEntry>[]

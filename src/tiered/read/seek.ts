@@ -1,9 +1,9 @@
 // Finds places in a remote segment. Its indexes have no checksum, so an entry counts only if its batch confirms it.
 import { BATCH_OVERHEAD, type BatchView } from '../../../protocol/records/batch.ts'
 import { readInt64 } from '../../../protocol/records/integers.ts'
+import { countWhile } from '../../base/count-while.ts'
 import { release } from '../../base/slabs.ts'
 import { headerAt } from '../../log/files/disk-reader.ts'
-import { countWhile } from '../../log/segment/indexes/index-file.ts'
 import { OFFSET_ENTRY_BYTES, type OffsetPosition } from '../../log/segment/indexes/offset-index.ts'
 import { TIME_ENTRY_BYTES } from '../../log/segment/indexes/time-index.ts'
 import type { RemoteSegment } from '../metadata/catalog.ts'

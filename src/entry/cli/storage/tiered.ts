@@ -1,7 +1,6 @@
 import type { Argv } from 'yargs'
 import type { UnknownTopic } from '../../../../protocol/store-observations.ts'
 import { byteSize } from '../../../base/byte-size.ts'
-import { pause } from '../../../base/time.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { askStore, scrubStore } from '../../../tools/client/tiering.ts'
 import { type ArgumentsOf, command } from '../common/command.ts'
@@ -76,7 +75,7 @@ async function purge(client: Client, topicId: string | undefined): Promise<void>
   const purged = unknown.find(isWanted)
   if (purged === undefined)
     throw new CommandError(`${name} has no forgotten topic with the id ${topicId}: leave out --topic-id to list them.`)
-  while ((await askToPurge(client, topicId)).unknown.some(isWanted)) await pause(client.system.timers, PURGE_POLL_MS)
+  while ((await askToPurge(client, topicId)).unknown.some(isWanted)) await client.pause(PURGE_POLL_MS)
   print(`Deleted ${byteSize(purged.bytes)} of ${purged.topic} from ${name}.`)
 }
 

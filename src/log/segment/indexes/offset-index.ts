@@ -1,6 +1,7 @@
 import { assert } from '../../../base/assert.ts'
+import { countWhile } from '../../../base/count-while.ts'
 import type { Disk } from '../../../base/disk.ts'
-import { countWhile, grownCapacity, IndexFile } from './index-file.ts'
+import { grownCapacity, IndexFile } from './index-file.ts'
 
 export const OFFSET_ENTRY_BYTES = 8
 /**

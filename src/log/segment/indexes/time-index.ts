@@ -1,7 +1,8 @@
 import { readInt64, writeInt64 } from '../../../../protocol/records/integers.ts'
 import { assert } from '../../../base/assert.ts'
+import { countWhile } from '../../../base/count-while.ts'
 import type { Disk } from '../../../base/disk.ts'
-import { countWhile, grownCapacity, IndexFile } from './index-file.ts'
+import { grownCapacity, IndexFile } from './index-file.ts'
 
 export const TIME_ENTRY_BYTES = 12
 

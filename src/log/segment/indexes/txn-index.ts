@@ -1,7 +1,7 @@
 import { readInt64, writeInt64 } from '../../../../protocol/records/integers.ts'
+import { countWhile } from '../../../base/count-while.ts'
 import { type Disk, DiskError, isUnreadable } from '../../../base/disk.ts'
 import { isBadBlock } from '../../files/bad-blocks.ts'
-import { countWhile } from './index-file.ts'
 import { type IndexMemory, indexMemory } from './index-memory.ts'
 import { checksumAfter, TxnIndexBlock } from './txn-index-block.ts'
 

@@ -1,11 +1,11 @@
 import type { Steps } from '../../../../protocol/steps.ts'
+import { countWhile } from '../../../base/count-while.ts'
 import type { Disk } from '../../../base/disk.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { writeInPlace } from '../../../base/replace-file.ts'
 import { DELETED_SUFFIX, offsetsOfFiles, SNAPSHOT_SUFFIX, segmentFile } from '../../file-names.ts'
 import { readOrDamage } from '../../files/bad-blocks.ts'
 import type { LogHome } from '../../files/side-file.ts'
-import { countWhile } from '../../segment/indexes/index-file.ts'
 import { EarlierBatchFiles } from './earlier-batch-files.ts'
 import { syncFile, writeInSteps } from './snapshot-io.ts'
 

@@ -1,7 +1,9 @@
 // The view "Latest for each key". Several requests read a topic once, and leave the offsets of its latest records.
 // Searches then keep to those offsets, and fetch the records with the rights of their own user.
+
 import { randomUUID } from 'node:crypto'
 import { MIB } from '../../../base/byte-size.ts'
+import { countWhile } from '../../../base/count-while.ts'
 import { heapLimitBytes } from '../../../base/system/heap.ts'
 import { processMemory } from '../../../base/system/memory.ts'
 import type { Timer } from '../../../base/time.ts'
@@ -58,13 +60,8 @@ export class LatestOffsets {
 
   hasAny(partition: number, from: number, to: number): boolean {
     const offsets = this.#offsets.get(partition) ?? []
-    let [low, high] = [0, offsets.length]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (offsets[middle]! < from) low = middle + 1
-      else high = middle
-    }
-    return low < offsets.length && offsets[low]! < to
+    const first = countWhile(offsets.length, (at) => offsets[at]! < from)
+    return first < offsets.length && offsets[first]! < to
   }
 
   alsoIn(partition: number, offset: number): number[] | undefined {
