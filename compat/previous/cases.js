@@ -15,6 +15,7 @@ export const KNOWN = [
   'a backlog, one node, 256 MiB, plain, direct, one start, a restart',
   'careless jobs, one node, 128 MiB with console and metrics, plain, direct, one start, a restart',
   'a compacted topic, one node, no limit, plain, direct, one start, a segment is emptied',
+  'a compacted topic, one node, no limit, plain, direct, one start, a loss is accepted',
   'many partitions, three processes, no limit, plain, proxies, late voters, kill -9 during writes',
   'six services, one node, 128 MiB with console and metrics, plain, direct, one start, a restart',
   'many schemas, one node, 128 MiB with console and metrics, plain, direct, one start, a restart',

@@ -1,9 +1,11 @@
 // What happens to broker 1 between the two halves of the work. `around` gets the second half as `work`.
+import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, truncateSync } from 'node:fs'
 import net from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as pass } from 'node:timers/promises'
+import { promisify } from 'node:util'
 import { eventually } from '../lib/runner.js'
 import { ON_FIRST } from './application.js'
 import { Ticker } from './ticker.js'
@@ -32,6 +34,17 @@ const restartDuringWrites = (signal) => async (application, work) => {
     await ticker.stop()
   }
   await application.allInSync()
+}
+
+function emptySegment({ cluster }) {
+  const dir = join(cluster.dir, 'data-0', 'prices-0')
+  const meanwhile = () => {
+    const second = readdirSync(dir)
+      .filter((name) => name.endsWith('.log'))
+      .sort()[1]
+    for (const suffix of ['.log', '.index', '.timeindex']) truncateSync(join(dir, second.replace('.log', suffix)))
+  }
+  return cluster.restart({ meanwhile })
 }
 
 export const EVENTS = {
@@ -74,19 +87,27 @@ export const EVENTS = {
     isOnlyKnown: true,
     config: { 'odradek.profile': 'production' },
     async around(application, work) {
-      const dir = join(application.cluster.dir, 'data-0', 'prices-0')
-      const meanwhile = () => {
-        const second = readdirSync(dir)
-          .filter((name) => name.endsWith('.log'))
-          .sort()[1]
-        for (const suffix of ['.log', '.index', '.timeindex']) truncateSync(join(dir, second.replace('.log', suffix)))
-      }
-      await application.cluster.restart({ meanwhile })
+      await emptySegment(application)
       await work()
       await application.odradek('scrub').catch((error) => {
         if (error.exitCode !== 2) throw error
         application.giveUp('prices')
       })
+    },
+  },
+
+  /** The user runs the command that the broker prints, if any. The later records must then be read behind the gap. */
+  'a loss is accepted': {
+    isOnlyKnown: true,
+    async around(application, work) {
+      const { command, dir, programs } = application.cluster
+      await emptySegment(application)
+      const told = () => /To accept the loss|gave up records/.exec(programs[0].stderr)?.[0]
+      await eventually('the broker tells of the loss', told, 60_000)
+      const accept = ['storage', 'accept-loss', '--data-dir', join(dir, 'data-0'), '--execute']
+      if (told() === 'To accept the loss') await promisify(execFile)(command[0], [...command.slice(1), ...accept])
+      application.giveUp('prices')
+      await work()
     },
   },
 
