@@ -59,7 +59,7 @@ async function measure(row: Row, folder: string, otherBinary: string | undefined
     const theirs = await costsOf(peer.work, size)
     result[`${size}.peer`] = `${shown(theirs)} (${peer.name})`
     const ratio = ours[judgedBy] / theirs[judgedBy]
-    result[`${size}.ratio`] = size === usual ? beside(ratio, peer.limit) : `${round(ratio, 2)}`
+    result[`${size}.ratio`] = size >= usual ? beside(ratio, peer.limit) : `${round(ratio, 2)}`
   }
   if (!isTrial) result.growth = beside(seconds.get(usual * 10)! / seconds.get(usual)!, MAX_GROWTH)
   if (otherBinary === undefined) return result

@@ -33,11 +33,13 @@ export const SCHEMAS = {
   }),
 }
 
+export const KEYS = 10_000
+
 /** Returns the path of a file with one order in each line. A key is followed by `|`. */
 export function ordersFile(folder: string, count: number, hasKeys = false): string {
   const path = join(folder, `orders-${count}-${hasKeys}`)
   if (existsSync(path)) return path
-  const lineOf = (id: number) => `${hasKeys ? `order-${id}|` : ''}${JSON.stringify(orderOf(id))}\n`
+  const lineOf = (id: number) => `${hasKeys ? `order-${id % KEYS}|` : ''}${JSON.stringify(orderOf(id))}\n`
   for (let from = 0; from < count; from += 10_000)
     appendFileSync(path, Array.from({ length: Math.min(10_000, count - from) }, (_, at) => lineOf(from + at)).join(''))
   return path

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ROOT } from '../../test/node/broker-process.ts'
-import { ordersFile, SCHEMAS } from './orders.ts'
+import { KEYS, ordersFile, SCHEMAS } from './orders.ts'
 import type { Costs, Stage } from './stage.ts'
 
 type Work = (stage: Stage, size: number, folder: string) => Promise<Costs>
@@ -133,6 +133,16 @@ export const ROWS: readonly Row[] = [
   produce('`produce` of plain lines', 1_000_000, 1, 'near', 2),
   consume('`consume -f`', '-f', '%p %o %k %s\\n'),
   consume('`consume --json`', '-J'),
+  {
+    name: '`consume --latest`',
+    size: 500_000,
+    judgedBy: 'wall',
+    prepare: (stage, size, folder) =>
+      stage.run(['kcat', '-P', '-t', 'orders', '-K', '|', '-b', stage.near], { input: ordersFile(folder, size, true) }),
+    ours: (stage, size) =>
+      stage.odradek(['consume', 'orders', '--latest', '-b', stage.near], { lines: Math.min(size, KEYS) }),
+    peer: { name: '`consume --exit`', limit: 1.2, work: (stage, size) => consumeAll(stage, size) },
+  },
   ...withSchema('Protobuf', 'protobufjs'),
   ...withSchema('Avro', 'avsc'),
   {
