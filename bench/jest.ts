@@ -1,4 +1,4 @@
-// Runs the small test under the release of Jest that compat/runners uses.
+// Runs the small test under the release of Jest that compat/packages/runners uses.
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -30,7 +30,7 @@ const manifestIn = (folder: string) => JSON.parse(readFileSync(join(folder, 'pac
 export async function withJest<T>(use: (projectWith: (binary: string) => TimedTest) => Promise<T>): Promise<T> {
   const home = mkdtempSync(join(tmpdir(), 'odradek-jest-'))
   try {
-    const { jest, kafkajs } = manifestIn(join(HERE, '../../compat/runners')).dependencies
+    const { jest, kafkajs } = manifestIn(join(HERE, '../../compat/packages/runners')).dependencies
     writeFileSync(join(home, 'package.json'), JSON.stringify({ dependencies: { jest, kafkajs } }))
     run('npm', ['install', '--ignore-scripts', '--prefer-offline', '--no-audit', '--loglevel=error'], home)
     return await use((binary) => createProject(home, join(binary, '../..')))

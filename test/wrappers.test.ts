@@ -1,6 +1,6 @@
 // The Python, JUnit and Go packages each have a hand-written client for the broker's HTTP control API. These tests scan
 // each client's source code, to check that it covers every route and field of the OpenAPI description. The tests that
-// actually run the clients are in compat/pip, compat/junit and compat/go.
+// actually run the clients are in compat/packages/pip, compat/packages/junit and compat/clients/go.
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { startBroker } from '../src/index.ts'

@@ -43,7 +43,7 @@ jobs:
       - uses: actions/setup-go@v6
         if: matrix.group == 'clients' || matrix.group == 'packages' || matrix.group == 'slow'
         with:
-          go-version-file: compat/go/go.mod
+          go-version-file: compat/clients/go/go.mod
           cache: false
       # Installs other versions of Node, Bun, Deno and servers.
       - uses: mamba-org/setup-micromamba@v3

@@ -11,7 +11,8 @@ import { round } from '../numbers.ts'
 import { ROWS, type Row } from './rows.ts'
 import { type Costs, withStage } from './stage.ts'
 
-const INSTALL = '(cd compat/records && source ../lib/install.sh) && (cd compat/python && source ../lib/venv.sh)'
+const INSTALL =
+  '(cd compat/features/records && source ../../lib/install.sh) && (cd compat/clients/python && source ../../lib/venv.sh)'
 /** Ten times the size may take so many times as long. */
 const MAX_GROWTH = 12
 

@@ -18,7 +18,7 @@ export interface Row {
 }
 
 const NODE = [process.execPath, fileURLToPath(new URL('programs.js', import.meta.url))]
-const PYTHON = [join(ROOT, 'compat/python/target/bin/python'), '-B', join(ROOT, 'bench/interfaces/programs.py')]
+const PYTHON = [join(ROOT, 'compat/clients/python/target/bin/python'), '-B', join(ROOT, 'bench/interfaces/programs.py')]
 
 const createTopic = (stage: Stage, partitions: number) =>
   stage.odradek(['topics', 'create', 'orders', '--partitions', `${partitions}`, '-b', stage.near])

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { Program, ROOT } from '../../test/node/broker-process.ts'
 import type { Stage } from './stage.ts'
 
-const PROJECT = join(ROOT, 'compat/waits/target/nest')
+const PROJECT = join(ROOT, 'compat/features/waits/target/nest')
 const PACKAGES = [
   ...['cli@11.0.10', 'common@11.1.6', 'core@11.1.6', 'microservices@11.1.6'].map((name) => `@nestjs/${name}`),
   ...['@types/node@20.19.0', 'kafkajs@2.2.4', 'reflect-metadata@0.2.2', 'rxjs@7.8.2'],

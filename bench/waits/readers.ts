@@ -1,21 +1,21 @@
 // A reader is a program with a client at its defaults. It joins the group NAME, subscribes to the topic NAME, and prints
-// the value of each record. compat/waits/install.sh builds the readers.
+// the value of each record. compat/features/waits/install.sh builds the readers.
 import { delimiter, join } from 'node:path'
 import { ROOT } from '../../test/node/broker-process.ts'
 
 const path = (name: string): string => join(ROOT, 'compat', name)
-const CLASSES = [path('groups/target/streams-jars/*'), path('waits/target/classes')].join(delimiter)
+const CLASSES = [path('features/groups/target/streams-jars/*'), path('features/waits/target/classes')].join(delimiter)
 const JVM = ['java', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
 const JAVA = [...JVM, '-cp', CLASSES, 'Reader']
-const NODE = [process.execPath, path('waits/reader.js')]
-const PYTHON = [path('python/target/bin/python'), path('waits/reader.py')]
-const GO = [path('waits/target/reader')]
+const NODE = [process.execPath, path('features/waits/reader.js')]
+const PYTHON = [path('clients/python/target/bin/python'), path('features/waits/reader.py')]
+const GO = [path('features/waits/target/reader')]
 
 const reader =
   (program: readonly string[], client: string) =>
   (bootstrap: string, name: string): string[] => [...program, client, bootstrap, name]
 
-/** @public One reader for each client library, for compat/waits. */
+/** @public One reader for each client library, for compat/features/waits. */
 export const LIBRARIES = {
   kafkajs: reader(NODE, 'kafkajs'),
   '@platformatic/kafka': reader(NODE, 'platformatic'),

@@ -94,7 +94,7 @@ export function waits({ workloads }: Settings): Promise<object> {
 
 export async function measureWaits(names: readonly string[], onRow?: OnRow): Promise<object> {
   const rows = ROWS.filter(([name]) => names.includes(name))
-  execFileSync(join(ROOT, 'compat/waits/install.sh'), { stdio: ['ignore', 2, 2] })
+  execFileSync(join(ROOT, 'compat/features/waits/install.sh'), { stdio: ['ignore', 2, 2] })
   if (rows.some(([, measure]) => measure === secondsAfterSave)) installNest()
   const result: Record<string, string[]> = { seconds: ['     Odradek', 'Apache Kafka'] }
   await withBoth({ count: 1, config: { [PROFILE_KEY]: 'development' } }, async (brokers) => {

@@ -11,7 +11,7 @@ install_packages() {
 
 # The repository has the same package, which .ci/run has compiled for the quick tests. As published, it has binaries for macOS.
 compile_lz4() {
-  local own=../../node_modules/lz4
+  local own=../../../node_modules/lz4
   if cmp -s {$own,node_modules/lz4}/package.json && node -e "require('$own')" 2>/dev/null; then
     cp -R $own/build node_modules/lz4
   elif command -v cc >/dev/null && command -v make >/dev/null; then

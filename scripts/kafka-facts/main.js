@@ -31,8 +31,8 @@ writeFileSync(`${FOLDER}/messages-${release}.txt`, changedMessages().join(''))
 function readJars() {
   const jars = `target/jars-${version}`
   const download = ['-ec', 'source ../lib/jars.sh; download_jars "$@" >&2', '-', jars, `-Dkafka.version=${version}`]
-  execFileSync('bash', download, { cwd: 'compat/apache', stdio: 'inherit' })
-  const java = ['-cp', `compat/apache/${jars}/*`, 'scripts/kafka-facts/Facts.java']
+  execFileSync('bash', download, { cwd: 'compat/comparisons/apache', stdio: 'inherit' })
+  const java = ['-cp', `compat/comparisons/apache/${jars}/*`, 'scripts/kafka-facts/Facts.java']
   return JSON.parse(execFileSync('java', java, { maxBuffer: 2 ** 26, stdio: ['ignore', 'pipe', 'inherit'] }))
 }
 

@@ -152,7 +152,7 @@ const REMEDIES = {
     NestJS: "Let consumer.retry.restartOnFailure in the microservice's options return true.",
     kafkajs: 'Listen to consumer.events.CRASH and run the consumer again, or let retry.restartOnFailure return true.',
   },
-  /** A clause on how to commit soon after the handler, and never before it. compat/shared runs these settings. */
+  /** A clause on how to commit soon after the handler, and never before it. compat/features/shared-application runs these settings. */
   commitSoon: {
     other: 'commit each record after its handler',
     kafkajs: 'in kafkajs, leave autoCommit on, without an interval or a threshold',

@@ -13,7 +13,7 @@ export type Shortcut = (typeof SHORTCUT)[keyof typeof SHORTCUT]
 
 const { EARLY_REMOVAL, EARLY_FETCH, NEW_PARTITIONS, CONSUMER_HEARTBEAT, SHARE_HEARTBEAT, STREAMS_HEARTBEAT } = SHORTCUT
 
-/** ADR 29 has the reason for each entry and each gap. A new entry needs a scenario in compat/profiles. */
+/** ADR 29 has the reason for each entry and each gap. A new entry needs a scenario in compat/comparisons/profiles. */
 export const GRANTED: Readonly<Record<Library, readonly Shortcut[]>> = {
   Java: [EARLY_REMOVAL, EARLY_FETCH, CONSUMER_HEARTBEAT, SHARE_HEARTBEAT, STREAMS_HEARTBEAT],
   librdkafka: [EARLY_REMOVAL, NEW_PARTITIONS, SHARE_HEARTBEAT],

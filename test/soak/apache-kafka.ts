@@ -19,7 +19,7 @@ export const SHORT_LIVED_JVM = [
   '-XX:-BytecodeVerificationRemote',
 ]
 
-/** @public compat/apache/install.sh writes this file. */
+/** @public compat/comparisons/apache/install.sh writes this file. */
 export const classArchiveOf = (jars: string): string => join(jars, 'classes.jsa')
 
 /**
@@ -34,10 +34,10 @@ export function shortLivedJvmOf(jars: string): string[] {
 
 /**
  * Returns the directory with Apache Kafka's jars. This is the value of the environment variable APACHE_KAFKA_JARS if it
- * is set, and otherwise the directory into which Maven downloads the dependencies of compat/apache.
+ * is set, and otherwise the directory into which Maven downloads the dependencies of compat/comparisons/apache.
  */
 export function apacheKafkaJars(): string {
-  return process.env.APACHE_KAFKA_JARS ?? jarsOf('compat/apache')
+  return process.env.APACHE_KAFKA_JARS ?? jarsOf('compat/comparisons/apache')
 }
 
 /** Returns the directory that holds the jars on which `folder`/pom.xml depends. Maven downloads the jars if need be. */
@@ -72,10 +72,10 @@ export const formatted: NodeProgram = {
   },
 }
 
-/** Runs a release such as 3.9.1, or by default that of compat/apache. */
+/** Runs a release such as 3.9.1, or by default that of compat/comparisons/apache. */
 export function apacheKafkaRelease(release: string | undefined, formatArguments: readonly string[]): NodeProgram {
   const jars = release
-    ? jarsOf('compat/apache/releases', `target/${release}`, `-Dkafka.version=${release}`)
+    ? jarsOf('compat/comparisons/apache/releases', `target/${release}`, `-Dkafka.version=${release}`)
     : apacheKafkaJars()
   return apacheKafka(jars, shortLivedJvmOf(jars), formatArguments)
 }

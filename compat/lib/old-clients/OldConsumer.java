@@ -1,5 +1,5 @@
-// Java 2.3.1 lacks classes that the suites' other programs use. With arguments this is a reader of compat/waits.
-// Without, it runs members of compat/profiles in the modes plain and holds.
+// Java 2.3.1 lacks classes that the suites' other programs use. With arguments this is a reader of compat/features/waits.
+// Without, it runs members of compat/comparisons/profiles in the modes plain and holds.
 import java.time.Duration;
 import java.util.*;
 import org.apache.kafka.clients.consumer.KafkaConsumer;

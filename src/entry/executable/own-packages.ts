@@ -6,7 +6,7 @@ import { sep } from 'node:path'
 
 /**
  * `_resolveLookupPaths` is an undocumented function of Node. Relying on it is safe, because the executable contains a
- * fixed version of Node, which the tests in compat/executable cover.
+ * fixed version of Node, which the tests in compat/packages/executable cover.
  */
 const loader = Module as unknown as { _resolveLookupPaths(request: string, parent: unknown): string[] | null }
 const lookupPaths = loader._resolveLookupPaths

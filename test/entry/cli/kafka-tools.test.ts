@@ -1,5 +1,5 @@
 // These tests cover the features that our versions of Kafka's command-line tools add to the originals, and a few output
-// formats. A separate suite in compat/tools compares our tools with the originals.
+// formats. A separate suite in compat/comparisons/tools compares our tools with the originals.
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import t from 'tap'

@@ -4,7 +4,7 @@ const EXTENSIBLE = 'message A { extensions 1 to 9; }'
 
 /**
  * Test cases: a Protobuf schema and the error expected from the registry, or `none` for a valid schema. The tests in
- * compat/schemas check that protoc agrees.
+ * compat/features/schemas check that protoc agrees.
  */
 export const PROTOC_CASES: readonly (readonly [text: string, objection: string])[] = [
   [proto3('message A {\nrepeated string a = 1 [packed = true]; }'), 'line 2: A.a: only a repeated field of numbers'],

@@ -18,7 +18,7 @@ type Texts = Record<string, string>
 
 /**
  * Returns the path of a sample store. The samples were made with Java 17's keytool or with openssl, mostly as in
- * compat/security/store-matrix.js. Their password is `changeit`. The key in ec.jks has its own password, `keypass`.
+ * compat/comparisons/security/store-matrix.js. Their password is `changeit`. The key in ec.jks has its own password, `keypass`.
  */
 const made = (name: string) => resolve('test/security/tls/stores', name)
 const settings = (texts: Texts) =>

@@ -1,4 +1,4 @@
-// These tests need the web console's page, which the build bundles into dist/program. The suite in compat/console tests
+// These tests need the web console's page, which the build bundles into dist/program. The suite in compat/features/console tests
 // the console in a browser.
 import t from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'

@@ -15,7 +15,7 @@ function* inPieces(bytes: Buffer, failure?: Error): Iterable<Buffer> {
   if (failure) throw failure
 }
 
-/** Checks what `ObjectStore` promises on an empty store, and closes it. compat/tiered runs this on real servers. */
+/** Checks what `ObjectStore` promises on an empty store, and closes it. compat/features/tiered runs this on real servers. */
 export async function checkContract(store: ObjectStore, partBytes: number): Promise<void> {
   const odd = "a/Grüße & (1+1)'s 100%=.x"
   const sizes = { 'a/empty': 0, [odd]: 5, 'a/b/part': partBytes, 'ab/large': 2 * partBytes + 1 }

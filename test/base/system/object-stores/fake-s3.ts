@@ -18,7 +18,7 @@ const text = (name: string, value: string) => element(name, value.replaceAll('&'
 export const sendError = (response: ServerResponse, status: number, code: string, more = ''): ServerResponse =>
   response.writeHead(status).end(element('Error', element('Code', code) + more))
 
-/** One bucket in memory behind S3's protocol, for faults and delays. compat/tiered has real servers check signatures. */
+/** One bucket in memory behind S3's protocol, for faults and delays. compat/features/tiered has real servers check signatures. */
 export class FakeS3 {
   readonly objects = new Map<string, Buffer>()
   readonly uploads = new Map<string, { key: string; parts: Buffer[] }>()

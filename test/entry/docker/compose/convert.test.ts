@@ -1,4 +1,4 @@
-// The files in compat/containers/compose are also started as containers, by the suite of that folder.
+// The files in compat/packages/containers/compose are also started as containers, by the suite of that folder.
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { parse } from 'yaml'
@@ -16,7 +16,8 @@ function convertText(text: string) {
 }
 
 const convert = (services: object) => convertText(JSON.stringify({ services }))
-const convertFile = (name: string) => convertText(readFileSync(`compat/containers/compose/${name}.yml`, 'utf8'))
+const convertFile = (name: string) =>
+  convertText(readFileSync(`compat/packages/containers/compose/${name}.yml`, 'utf8'))
 
 const zk = { image: 'zookeeper' }
 const registry = { image: 'confluentinc/cp-schema-registry' }

@@ -1,0 +1,143 @@
+// What happens to broker 1 between the two halves of the work. `around` gets the second half as `work`.
+import { execFile } from 'node:child_process'
+import { once } from 'node:events'
+import { readdirSync, truncateSync } from 'node:fs'
+import net from 'node:net'
+import { join } from 'node:path'
+import { setTimeout as pass } from 'node:timers/promises'
+import { promisify } from 'node:util'
+import { eventually } from '../../lib/runner.js'
+import { ON_FIRST } from './application.js'
+import { Ticker } from './ticker.js'
+
+const MAX_CONNECTIONS = 100
+/** Long enough for several retries of the impatient producers. */
+const FULL_MS = 7000
+const IMPATIENT = { 'enable.idempotence': false, 'socket.timeout.ms': 2000 }
+
+/**
+ * Where other processes can take over, the broker stays down until they have. If it is the controller, broker 2 gets
+ * the signal instead, so that the builds' times can be compared.
+ */
+const restartDuringWrites = (signal) => async (application, work) => {
+  const { cluster } = application
+  const hasOthers = cluster.programs.length > 1
+  const at = hasOthers && /^LeaderId\W+1$/m.test(await application.odradek('quorum', 'status')) ? 1 : 0
+  const ticker = new Ticker(application)
+  try {
+    await ticker.served()
+    const working = work()
+    await ticker.served()
+    await cluster.restart({ at, by: signal, meanwhile: () => hasOthers && ticker.served() })
+    await Promise.all([working, ticker.served()])
+  } finally {
+    await ticker.stop()
+  }
+  await application.allInSync()
+}
+
+function emptySegment({ cluster }) {
+  const dir = join(cluster.dir, 'data-0', 'prices-0')
+  const meanwhile = () => {
+    const second = readdirSync(dir)
+      .filter((name) => name.endsWith('.log'))
+      .sort()[1]
+    for (const suffix of ['.log', '.index', '.timeindex']) truncateSync(join(dir, second.replace('.log', suffix)))
+  }
+  return cluster.restart({ meanwhile })
+}
+
+export const EVENTS = {
+  /** The first half of each case has no event either. */
+  'no event': { isOnlyKnown: true, around: (_, work) => work() },
+
+  'a restart': {
+    async around(application, work) {
+      await application.cluster.restart()
+      await application.allInSync()
+      await work()
+    },
+  },
+
+  'kill -9 during writes': { around: restartDuringWrites('SIGKILL') },
+
+  'a stop during writes': { isOnlyKnown: true, around: restartDuringWrites('SIGTERM') },
+
+  /** For a moment every broker is fenced, and each leader then starts from a producer snapshot. */
+  'all stop during writes': {
+    needs: 'three processes',
+    isOnlyKnown: true,
+    async around(application, work) {
+      const { cluster } = application
+      const ticker = new Ticker(application)
+      try {
+        const working = work()
+        await ticker.served()
+        await Promise.all(cluster.programs.map((_, at) => cluster.restart({ at })))
+        await Promise.all([working, ticker.served()])
+      } finally {
+        await ticker.stop()
+      }
+      await application.allInSync()
+    },
+  },
+
+  /** Its records count as lost unless `scrub` fails. */
+  'a segment is emptied': {
+    isOnlyKnown: true,
+    config: { 'odradek.profile': 'production' },
+    async around(application, work) {
+      await emptySegment(application)
+      await work()
+      await application.odradek('scrub').catch((error) => {
+        if (error.exitCode !== 2) throw error
+        application.giveUp('prices')
+      })
+    },
+  },
+
+  /** The user runs the command that the broker prints, if any. The later records must then be read behind the gap. */
+  'a loss is accepted': {
+    isOnlyKnown: true,
+    async around(application, work) {
+      const { command, dir, programs } = application.cluster
+      await emptySegment(application)
+      const told = () => /To accept the loss|gave up records/.exec(programs[0].stderr)?.[0]
+      await eventually('the broker tells of the loss', told, 60_000)
+      const accept = ['storage', 'accept-loss', '--data-dir', join(dir, 'data-0'), '--execute']
+      if (told() === 'To accept the loss') await promisify(execFile)(command[0], [...command.slice(1), ...accept])
+      application.giveUp('prices')
+      await work()
+    },
+  },
+
+  /** It loses the controllers. Clients and the other brokers still reach it. */
+  'a broker is cut off': {
+    needs: 'three processes',
+    cutsControllers: true,
+    async around(application, work) {
+      const { toControllers, programs } = application.cluster
+      toControllers.forEach((link, at) => void link.cut((clientId) => at === 0 || /\b1\b/.test(clientId)))
+      await eventually('broker 1 notices', () => /fenced and replaced/.test(programs[0].stderr), 60_000)
+      await work()
+      for (const link of toControllers) link.heal()
+      await application.allInSync()
+    },
+  },
+
+  'a broker is full': {
+    config: { 'max.connections': MAX_CONNECTIONS },
+    async around(application, work) {
+      const crowd = []
+      while (crowd.length < MAX_CONNECTIONS + 10) {
+        crowd.push(net.connect(application.cluster.firstPort, '127.0.0.1').on('error', () => {}))
+        await once(crowd.at(-1), 'connect')
+      }
+      await Promise.all([
+        work(),
+        ...[100, 300_000].map((bytes) => application.write(ON_FIRST, 1, bytes, IMPATIENT)),
+        pass(FULL_MS).then(() => crowd.map((socket) => socket.destroy())),
+      ])
+    },
+  },
+}

@@ -1,8 +1,0 @@
-#!/bin/bash
-# Installs and compiles the readers of bench/waits/readers.ts. Needs kcat, a JDK of 17 or newer, Maven, Go and Python.
-set -euo pipefail
-cd "$(dirname "$0")"
-source ../lib/clients.sh
-../lib/old-clients/install.sh
-[ target/classes/Reader.class -nt Reader.java ] || javac -cp '../groups/target/streams-jars/*' -d target/classes Reader.java
-(cd ../go && go build -o ../waits/target/reader ./reader)
