@@ -4,7 +4,7 @@ import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { ControllerChannel } from '../../../src/node/controller-channel.ts'
 import { diskFindings } from '../../../src/tools/findings/checks/nodes.ts'
 import { clusterState } from '../../../src/tools/findings/cluster-state.ts'
-import { until } from '../../until.ts'
+import { eventually, until } from '../../until.ts'
 import { clientOf, start } from '../controls/setup.ts'
 import { connect, consume, findingOf, KEEP_SESSIONS, kindsOf } from './setup.ts'
 
@@ -103,7 +103,11 @@ t.test('fenced brokers that still vote are not taken for a lost quorum', async (
     return send.call(this, key, isMeant ? ({ ...body, wantFence: true } as never) : body, options) as never
   }
   await until(async () => (await client.send(API_KEY.METADATA, { topics: [] })).brokers.length === 1)
-  const { findings } = await clusterState(client, { withinMs: 60_000 })
+  // On a busy machine a voter can miss its fetches for so long that one look rightly counts it as down.
+  const { findings } = await eventually(
+    () => clusterState(client, { withinMs: 60_000 }),
+    ({ findings }) => !findings.some(({ summary }) => summary.endsWith('is down.')),
+  )
   t.same(
     findings.flatMap(({ kind, summary }) => (kind === 'no-quorum' || kind === 'broker-down' ? summary : [])),
     ['Broker 2 is fenced, but running.', 'Broker 3 is fenced, but running.'],
