@@ -9,7 +9,7 @@ import { joinTimer, sessionTimer, syncTimer } from './classic/generation.ts'
 import type { ClassicGroup } from './classic/group.ts'
 import { joinFailed, syncFailed } from './classic/member.ts'
 import { prepareRebalance, prolongSession } from './classic/rebalance.ts'
-import { groupFromStored } from './classic/stored.ts'
+import { groupFromStored, isOutdated } from './classic/stored.ts'
 import { ConsumerGroup } from './consumer/consumer-group.ts'
 import type { ConsumerRecord } from './consumer/records.ts'
 import { type GroupEnvironment, NOTHING } from './environment.ts'
@@ -267,6 +267,7 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     this.addClassic(group)
     const maxSize = this.env.config['group.max.size']
     if (group.members.size > maxSize) prepareRebalance(this.env, group, `the group has more than ${maxSize} members`)
+    else if (isOutdated(value)) prepareRebalance(this.env, group, 'the group is classic again')
   }
 
   /** Removes a classic group, and answers its waiting JoinGroup and SyncGroup requests with the error `code`. */

@@ -77,3 +77,25 @@ t.test('a classic member alone in a consumer group gets new partitions, after th
   await g.time.run(1000)
   t.same(await follow(g, member), [0, 1, 2, 3])
 })
+
+t.test('the rebalance of a group that is classic again goes on at its next coordinator', async (t) => {
+  const { g, ids } = await classicGroup({ a: [0, 1], b: [2] })
+  const { memberEpoch } = (await g.now(g.beat('new', 0, { instanceId: 'b' })))!
+  await g.now(g.beat('new', -1, { instanceId: 'b' }))
+  const member = { memberId: ids[0]!, generationId: memberEpoch }
+  const next = await g.restart()
+  t.match(await next.now(next.heartbeat(3, member)), { errorCode: ErrorCode.REBALANCE_IN_PROGRESS })
+  member.generationId = (await next.now(next.join(5, { memberId: member.memberId })))!.generationId
+  const assignments = [{ memberId: member.memberId, assignment: assignmentOf([0, 1, 2]) }]
+  await next.now(next.sync(3, { ...member, assignments }))
+  t.equal(await follow(await next.restart(), member), undefined, 'once')
+})
+
+t.test('a group that is classic again without a rebalance stays stable at its next coordinator', async (t) => {
+  const { g, ids } = await classicGroup({ a: [0, 1], b: [2] })
+  const { memberEpoch } = (await g.now(g.beat('new', 0, { instanceId: 'b' })))!
+  await g.now(g.beat('new', -2, { instanceId: 'b' }))
+  await g.now(g.join(5, { groupInstanceId: 'b' }))
+  const next = await g.restart()
+  t.equal(await follow(next, { memberId: ids[0]!, generationId: memberEpoch }), undefined)
+})

@@ -1,7 +1,7 @@
 import { ClassicGroup } from '../classic/group.ts'
 import { type ClassicMember, metadataOf, NO_BYTES } from '../classic/member.ts'
 import { prepareRebalance } from '../classic/rebalance.ts'
-import { groupRecord } from '../classic/stored.ts'
+import { groupRecord, outdatedGroupRecord } from '../classic/stored.ts'
 import type { GroupEnvironment } from '../environment.ts'
 import type { RebalanceReason } from '../group-event.ts'
 import type { GroupShard } from '../group-shard.ts'
@@ -41,7 +41,10 @@ export function downgrade(
     const target = change.targets.get(member.memberId) ?? NO_PARTITIONS
     member.assignment = encodeAssignment(env.topics, target, metadataOf(member, group.protocolName))
   }
-  const records = [...change.tombstones(), groupRecord(group)]
+  const records = [
+    ...change.tombstones(),
+    rebalanceReason === undefined ? groupRecord(group) : outdatedGroupRecord(group),
+  ]
   if (!shard.admits([...change.records, ...records])) return false
   for (const record of records) change.records.push(record)
   shard.addClassic(group)
