@@ -34,9 +34,9 @@ export type FetchedRecord = DecodedRecord & {
 
 export interface Fetched {
   readonly position: Position
-  /** Each use decodes them, so that the objects of only one partition exist at a time. */
-  readonly records: readonly FetchedRecord[]
-  /** The offset after the last fetched batch. Reading continues at this offset. */
+  /** They can be taken once, and are decoded one by one, so that each object is garbage at once. */
+  readonly records: Iterable<FetchedRecord>
+  /** The offset at which reading continues after these records. */
   readonly next: number
 }
 
@@ -95,8 +95,8 @@ export class TopicReader {
    * Fetches from the leaders of the partitions, and waits up to half a second for records. The caller must advance the
    * offsets in `positions` past the returned records. This method changes an offset only to skip deleted records.
    *
-   * @param stopsAtEnd if true, partitions that have reached their `end` are not fetched, so that their newer records
-   *   do not take up room in the response
+   * @param stopsAtEnd if true, nothing from a partition's `end` on is returned. Partitions that have reached it are not
+   *   fetched, so that their newer records do not take up room in the response
    */
   async read(stopsAtEnd: boolean): Promise<Fetched[]> {
     const failed = this.#failures
@@ -108,20 +108,19 @@ export class TopicReader {
       position.leaderId = this.#watch.leaders.leaderIdOf(position) ?? position.leaderId
     const unfinished = this.positions.filter(({ offset, end }) => !stopsAtEnd || offset < end)
     const byLeader = [...groupBy(unfinished, ({ leaderId }) => leaderId).values()]
-    const fetched = await Promise.all(byLeader.map((led) => this.#fetch(led).catch((error) => this.#fail(led, error))))
+    const fetched = await Promise.all(
+      byLeader.map((led) => this.#fetch(led, stopsAtEnd).catch((error) => this.#fail(led, error))),
+    )
     if (![...failed.keys()].some((position) => this.#failures.has(position))) this.#retries.progressed()
     return fetched.flat()
   }
 
   /** Yields the records up to the `end` of each partition, and advances the positions. */
-  async *toEnd(): AsyncGenerator<Omit<Fetched, 'next'>, void, void> {
+  async *toEnd(): AsyncGenerator<Fetched, void, void> {
     while (!this.isAtEnd)
-      for (const { position, records, next } of await this.read(true)) {
-        yield {
-          position,
-          records: next <= position.end ? records : records.filter(({ offset }) => offset < position.end),
-        }
-        position.offset = Math.min(next, position.end)
+      for (const fetched of await this.read(true)) {
+        yield fetched
+        fetched.position.offset = fetched.next
       }
   }
 
@@ -153,19 +152,20 @@ export class TopicReader {
     }
   }
 
-  async #fetch(positions: readonly Position[]): Promise<Fetched[]> {
+  async #fetch(positions: readonly Position[], stopsAtEnd: boolean): Promise<Fetched[]> {
     const leader = await leaderOf(this.#client, positions[0]!)
     const { isolationLevel } = this.#options
     const { partitions } = await fetchPartitions(leader, positions, { ...LIMITS, isolationLevel })
     const byKey = new Map(positions.map((position) => [partitionKey(position), position]))
     const fetched = partitions.map((answer) => {
       const position = byKey.get(partitionKey(answer))!
-      return this.#fetched(position, answer).catch((error) => this.#fail([position], error))
+      const end = stopsAtEnd ? position.end : Number.POSITIVE_INFINITY
+      return this.#fetched(position, answer, end).catch((error) => this.#fail([position], error))
     })
     return (await Promise.all(fetched)).flat()
   }
 
-  async #fetched(position: Position, answer: FetchedPartition): Promise<Fetched[]> {
+  async #fetched(position: Position, answer: FetchedPartition, end: number): Promise<Fetched[]> {
     const { errorCode } = answer
     const where = partitionText(position)
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
@@ -179,30 +179,18 @@ export class TopicReader {
       check(errorCode, positionText(position), BEYOND_THE_END)
     }
     check(errorCode, positionText(position))
-    const [{ offset }, options] = [position, this.#options]
-    const next = answer.batches.reduce((end, { batch }) => Math.max(end, batch.nextOffset), offset)
-    return [
-      {
-        position,
-        next,
-        get records() {
-          return decode(answer, offset, options)
-        },
-      },
-    ]
+    const next = answer.batches.reduce((most, { batch }) => Math.max(most, batch.nextOffset), position.offset)
+    return [{ position, next: Math.min(next, end), records: decode(answer, position.offset, end, this.#options) }]
   }
 }
 
-/**
- * Decodes the fetched records of one partition. Records below `offset`, which the first batch may contain, are left
- * out.
- */
-function decode(
+/** Decodes the fetched records of one partition. Its batches may begin before `from`, and reach past `end`. */
+function* decode(
   answer: FetchedPartition,
-  offset: number,
+  from: number,
+  end: number,
   { keepsAborted, headers = true }: ReaderOptions,
-): FetchedRecord[] {
-  const records: FetchedRecord[] = []
+): Generator<FetchedRecord, void, void> {
   for (const { batch, isAborted } of answer.batches) {
     if (batch.isControl || (isAborted && !keepsAborted)) continue
     const hasAppendTime = batch.timestampType === TimestampType.LOG_APPEND_TIME
@@ -211,7 +199,6 @@ function decode(
       ...(hasAppendTime && { hasAppendTime }),
     }
     for (const record of readRecords(batch, { headers }))
-      if (record.offset >= offset) records.push(marks ? Object.assign(record, marks) : record)
+      if (record.offset >= from && record.offset < end) yield marks ? Object.assign(record, marks) : record
   }
-  return records
 }

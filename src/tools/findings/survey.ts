@@ -197,7 +197,7 @@ export class Survey {
     for (let fetches = 0; fetches < MAX_FETCHES && !reader.isAtEnd; fetches++) {
       const [fetched] = await reader.read(true)
       reader.ensureAllRead()
-      const records = fetched?.records.filter(({ offset }) => offset < position.end) ?? []
+      const records = [...(fetched?.records ?? [])]
       if (fetched === undefined || records.length > 0) return records
       position.offset = fetched.next
     }

@@ -15,7 +15,6 @@ const LATEST_LIMITS: LatestLimits = { keys: 1_000_000, bytes: 256 * MIB }
 
 /** What a header counts beside its name and value, since a record can have millions of empty ones. */
 const HEADER_BYTES = 64
-const MAX_UNCOPIED = 4096
 
 /** The live keys exceed a limit. The message names the limit, and the caller adds what to do. */
 export class TooManyKeysError extends RangeError {}
@@ -32,13 +31,17 @@ export interface LatestRecord extends Source {
 }
 
 /**
- * Bytes are kept as Latin-1 strings. A slice would keep its whole batch in memory, and a small copy its pool of 8 KiB.
+ * Keys and headers are kept as Latin-1 strings. A slice would keep its whole batch in memory, and a small copy its pool
+ * of 8 KiB.
  */
 interface Entry {
   readonly key: string
   offset: number
   timestamp: number
-  value: string
+  /** Where the value lies among all values, and how many bytes are reserved for it there. */
+  start: number
+  length: number
+  room: number
   headers: readonly { readonly key: string; readonly value: string | undefined }[] | undefined
   hasAppendTime: boolean
   bytes: number
@@ -55,6 +58,9 @@ const bytesOf = (kept: string): Buffer => Buffer.from(kept, 'latin1')
 export class LatestRecords {
   readonly #limits: LatestLimits
   readonly #topics = new Map<string, Map<number, Table>>()
+  /** An update overwrites its key's value here, since a new object for each would outlive the young generation. */
+  #values = Buffer.alloc(0)
+  #used = 0
   #size = 0
   #bytes = 0
   #keyless = 0
@@ -82,18 +88,12 @@ export class LatestRecords {
     const tables = this.#topics.get(topic) ?? new Map<number, Table>()
     const table = tables.get(partition) ?? new Map<string, Entry>()
     this.#topics.set(topic, tables.set(partition, table))
-    // Only the last record of a key is copied.
-    const newest = new Map<string, LogRecord>()
-    const flush = () => {
-      for (const [key, { value }] of newest) if (value === null) this.#remove(table, key)
-      for (const [key, record] of newest) if (record.value !== null) this.#keep(table, key, record, topic)
-      newest.clear()
-    }
     for (const record of records) {
-      if (record.key === null) this.#keyless++
-      else if (newest.set(record.key.toString('latin1'), record).size >= MAX_UNCOPIED) flush()
+      const key = record.key?.toString('latin1')
+      if (key === undefined) this.#keyless++
+      else if (record.value === null) this.#remove(table, key)
+      else this.#keep(table, key, record, topic)
     }
-    flush()
   }
 
   #remove(table: Table, key: string): void {
@@ -107,7 +107,17 @@ export class LatestRecords {
   #keep(table: Table, key: string, { offset, timestamp, value, headers, hasAppendTime }: LogRecord, topic: string) {
     let entry = table.get(key)
     if (entry === undefined) {
-      entry = { key, offset, timestamp, value: '', headers: undefined, hasAppendTime: false, bytes: 0 }
+      entry = {
+        key,
+        offset,
+        timestamp,
+        start: 0,
+        length: 0,
+        room: 0,
+        headers: undefined,
+        hasAppendTime: false,
+        bytes: 0,
+      }
       table.set(key, entry)
       this.#size++
     }
@@ -121,10 +131,37 @@ export class LatestRecords {
     entry.bytes = bytes
     entry.offset = offset
     entry.timestamp = timestamp
-    entry.value = value!.toString('latin1')
+    this.#store(entry, value!)
     entry.headers =
       headers.length === 0 ? undefined : headers.map((one) => ({ key: one.key, value: one.value?.toString('latin1') }))
     entry.hasAppendTime = hasAppendTime === true
+  }
+
+  #store(entry: Entry, value: Buffer): void {
+    if (value.length > entry.room) {
+      entry.length = 0
+      if (value.length > this.#values.length - this.#used) this.#repack()
+      entry.start = this.#used
+      entry.room = value.length
+      this.#used += value.length
+    }
+    entry.length = value.length
+    this.#values.set(value, entry.start)
+  }
+
+  /** Drops the bytes that no key uses. `#bytes` includes the value that is about to be stored. */
+  #repack(): void {
+    const old = this.#values
+    this.#values = Buffer.allocUnsafeSlow(Math.ceil(1.5 * this.#bytes))
+    this.#used = 0
+    for (const tables of this.#topics.values())
+      for (const table of tables.values())
+        for (const entry of table.values()) {
+          old.copy(this.#values, this.#used, entry.start, entry.start + entry.length)
+          entry.start = this.#used
+          entry.room = entry.length
+          this.#used += entry.length
+        }
   }
 
   /** Returns whether a record is still the newest of its key. */
@@ -148,16 +185,20 @@ export class LatestRecords {
           .map((entry) => ({ partition, timestampMs: entry.timestamp, entry }))
       })
       for (const { partition, entry } of mergedByTime(found, (one) => one))
-        yield { topic, partition, record: recordOf(entry) }
+        yield {
+          topic,
+          partition,
+          record: recordOf(entry, this.#values.subarray(entry.start, entry.start + entry.length)),
+        }
     }
   }
 }
 
-const recordOf = ({ offset, timestamp, key, value, headers = [], hasAppendTime }: Entry): LogRecord => ({
+const recordOf = ({ offset, timestamp, key, headers = [], hasAppendTime }: Entry, value: Buffer): LogRecord => ({
   offset,
   timestamp,
   key: bytesOf(key),
-  value: bytesOf(value),
+  value: Buffer.from(value),
   headers: headers.map((one) => ({ key: one.key, value: one.value === undefined ? null : bytesOf(one.value) })),
   ...(hasAppendTime && { hasAppendTime }),
 })

@@ -1,3 +1,5 @@
+import assert from 'node:assert/strict'
+import fc from 'fast-check'
 import t from 'tap'
 import { LatestRecords, TooManyKeysError } from '../../../src/tools/records/latest.ts'
 
@@ -65,4 +67,18 @@ t.test('the limits count live keys, and not updates or deleted keys', async (t) 
     () => new LatestRecords(limits).add(stock(0), [record(0, 'a', large.repeat(3))]),
     new TooManyKeysError('the latest records of stock take more than 1 MiB'),
   )
+})
+
+t.test('values that grow, shrink and return after a deletion leave the other values alone', async (t) => {
+  const change = fc.tuple(fc.constantFrom('a', 'b', 'c', 'd'), fc.option(fc.string({ maxLength: 40, size: 'max' })))
+  const property = fc.property(fc.array(change, { maxLength: 60, size: 'max' }), (changes) => {
+    const [latest, expected] = [new LatestRecords(), new Map<string, string>()]
+    for (const [offset, [key, value]] of changes.entries()) {
+      latest.add(stock(0), [record(offset, key, value)])
+      expected.delete(key)
+      if (value !== null) expected.set(key, `0@${offset} ${value}`)
+    }
+    assert.deepEqual(shown(latest), [...expected.values()])
+  })
+  t.doesNotThrow(() => fc.assert(property))
 })

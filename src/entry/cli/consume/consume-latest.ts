@@ -1,3 +1,4 @@
+import type { DecodedRecord } from '../../../../protocol/records/record.ts'
 import { count } from '../../../base/words.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { retrying } from '../../../tools/client/retry.ts'
@@ -7,6 +8,7 @@ import { LatestRecords, TooManyKeysError } from '../../../tools/records/latest.t
 import { CommandError } from '../common/command-error.ts'
 import { progress, warn } from '../common/progress.ts'
 import { readerOptions } from './consume-loops.ts'
+import type { Source } from './consume-output.ts'
 import type { Printer } from './consume-printer.ts'
 import { type Range, startPositions } from './consume-range.ts'
 
@@ -35,10 +37,11 @@ export async function consumeLatest(
     if (!(cause instanceof TooManyKeysError)) throw cause
     throw new CommandError(`--latest: ${cause.message}. Read fewer partitions at a time, with --partition.`, { cause })
   }
-  for (const { record, ...source } of latest.records()) {
-    if (printer.left <= 0) break
-    await printer.write([record], source)
-  }
+  await printer.write(withSources(latest), (record) => record)
   printer.summarize()
   if (latest.keyless > 0) warn(`--latest has left out ${count(latest.keyless, 'record')} without a key.`)
+}
+
+function* withSources(latest: LatestRecords): Generator<DecodedRecord & Source, void, void> {
+  for (const { topic, partition, record } of latest.records()) yield Object.assign(record, { topic, partition })
 }

@@ -126,7 +126,7 @@ async function consumeInShareGroup(client: Client, range: Range, printer: Printe
     while (stop.signal === undefined && !printer.isDone({ isAtEnd, ensureAllRead: () => member.ensureAllRead() })) {
       isAtEnd = await member.poll(
         () => printer.left,
-        (records, source) => printer.write(records, source),
+        (records, source) => printer.write(records, () => source),
       )
     }
   } finally {

@@ -10,7 +10,7 @@ export interface OutputOptions {
   keySeparator: string | undefined
 }
 
-interface Source {
+export interface Source {
   readonly topic: string
   readonly partition: number
 }

@@ -3,7 +3,7 @@ import type { TopicReader } from '../../../tools/client/topic-reader.ts'
 import { OutputBuffer } from '../common/output-buffer.ts'
 import { isOutputClosed } from '../common/standard-output.ts'
 import type { RecordDecoder } from './consume-decode.ts'
-import type { RecordFormat } from './consume-output.ts'
+import type { RecordFormat, Source } from './consume-output.ts'
 
 interface PrinterOptions {
   readonly format: RecordFormat
@@ -41,14 +41,10 @@ export class Printer {
   }
 
   /** Prints records until the --max-messages limit is reached, and returns how many were printed. */
-  async write(records: readonly DecodedRecord[], source: Parameters<RecordFormat>[1]): Promise<number> {
-    const chosen = records.slice(0, this.#left)
-    if (chosen.length > 0) await this.#write(chosen, source)
-    if (isOutputClosed()) return 0
-    if (chosen.length > 0) this.#idleSinceMs = undefined
-    this.#left -= chosen.length
-    this.#printed += chosen.length
-    return chosen.length
+  async write<One extends DecodedRecord>(records: Iterable<One>, sourceOf: (record: One) => Source): Promise<number> {
+    const before = this.#printed
+    await this.#write(records, sourceOf)
+    return this.#printed - before
   }
 
   isDone(reader: Pick<TopicReader, 'isAtEnd' | 'ensureAllRead'>): boolean {
@@ -65,26 +61,37 @@ export class Printer {
    */
   async print(reader: TopicReader): Promise<void> {
     for (const { position, records, next } of await reader.read(this.#options.exit)) {
-      const wanted = records.filter(({ offset }) => !this.#options.exit || offset < position.end)
-      const chosen = wanted.slice(0, await this.write(wanted, position))
+      const unprinted = await this.#write(records, () => position)
       if (isOutputClosed()) return
-      const last = chosen.at(-1)
-      if (chosen.length === wanted.length) position.offset = this.#options.exit ? Math.min(next, position.end) : next
-      else if (last !== undefined) position.offset = last.offset + 1
+      position.offset = unprinted ?? next
     }
     this.#options.onProgress?.(this.#printed)
   }
 
-  async #write(records: readonly DecodedRecord[], source: { topic: string; partition: number }): Promise<void> {
+  /** Returns the offset of the first record that --max-messages has left out, if there is one. */
+  async #write<One extends DecodedRecord>(
+    records: Iterable<One>,
+    sourceOf: (record: One) => Source,
+  ): Promise<number | undefined> {
     const { decoder, format } = this.#options
     const output = this.#output
+    let count = 0
     try {
       for (const record of records) {
+        if (count === this.#left) return record.offset
+        const source = sourceOf(record)
         format(decoder ? await decoder.decode(record, source.topic, source.partition) : record, source, output)
+        count++
         if (output.isFull) await output.flush()
       }
+      return undefined
     } finally {
       await output.flush()
+      if (count > 0 && !isOutputClosed()) {
+        this.#idleSinceMs = undefined
+        this.#left -= count
+        this.#printed += count
+      }
     }
   }
 
