@@ -16,6 +16,14 @@ const INSTALL =
 /** Ten times the size may take so many times as long. */
 const MAX_GROWTH = 12
 
+interface Measured {
+  readonly row: Row
+  readonly size: number
+  readonly isOfOther: boolean
+  readonly ours: Costs
+  readonly theirs: Costs | undefined
+}
+
 const shown = ({ wall, cpu, both, peakMiB }: Costs): string =>
   `${wall.toFixed(2)} s, ${cpu.toFixed(2)} CPU s, ${both.toFixed(2)} with the broker, ${Math.round(peakMiB)} MiB`
 
@@ -32,9 +40,18 @@ export async function interfaces({ workloads, commit, isTrial }: Settings): Prom
   const folder = mkdtempSync(join(tmpdir(), 'odradek-interfaces-'))
   try {
     const results: Record<string, object> = {}
-    for (const row of rows) {
-      process.stderr.write(`${row.name}\n`)
-      results[row.name] = await measure(row, folder, other?.binary, isTrial)
+    for (const together of stagesOf(rows)) {
+      process.stderr.write(`${together.map(({ name }) => name).join(', ')}\n`)
+      const usual = together[0]!.size
+      const sizes = isTrial ? [usual] : [Math.ceil(usual / 100), usual, usual * 10]
+      const measured: Measured[] = []
+      for (const size of sizes) measured.push(...(await measure(together, size, folder, BINARY)))
+      if (other !== undefined) measured.push(...(await measure(together, usual, folder, other.binary)))
+      for (const row of together)
+        results[row.name] = resultOf(
+          row,
+          measured.filter((one) => one.row === row),
+        )
     }
     return results
   } finally {
@@ -43,27 +60,47 @@ export async function interfaces({ workloads, commit, isTrial }: Settings): Prom
   }
 }
 
-async function measure(row: Row, folder: string, otherBinary: string | undefined, isTrial: boolean): Promise<object> {
-  const { size: usual, judgedBy, peer } = row
-  const costsOf = (work: Row['ours'], size: number, binary = BINARY) =>
-    withStage(binary, folder, async (stage) => {
-      await row.prepare?.(stage, size, folder)
-      return work(stage, size, folder)
-    })
-  const result: Record<string, string> = { judgedBy }
-  const seconds = new Map<number, number>()
-  for (const size of isTrial ? [usual] : [Math.ceil(usual / 100), usual, usual * 10]) {
-    const ours = await costsOf(row.ours, size)
-    seconds.set(size, ours[judgedBy])
-    result[`${size}.ours`] = shown(ours)
-    if (peer === undefined) continue
-    const theirs = await costsOf(peer.work, size)
-    result[`${size}.peer`] = `${shown(theirs)} (${peer.name})`
-    const ratio = ours[judgedBy] / theirs[judgedBy]
-    result[`${size}.ratio`] = size >= usual ? beside(ratio, peer.limit) : `${round(ratio, 2)}`
+/** Filling a broker takes longer than most rows, so neighbours that need the same data share theirs. */
+function stagesOf(rows: readonly Row[]): Row[][] {
+  const stages: Row[][] = []
+  for (const row of rows) {
+    const last = stages.at(-1)
+    if (last !== undefined && last[0]!.prepare === row.prepare && last[0]!.size === row.size) last.push(row)
+    else stages.push([row])
   }
-  if (!isTrial) result.growth = beside(seconds.get(usual * 10)! / seconds.get(usual)!, MAX_GROWTH)
-  if (otherBinary === undefined) return result
-  const other = await costsOf(row.ours, usual, otherBinary)
-  return { ...result, [`${usual}.other`]: shown(other), ofOther: round(seconds.get(usual)! / other[judgedBy], 2) }
+  return stages
+}
+
+/** The peer comes second, so a warm broker favours it. */
+const measure = (rows: readonly Row[], size: number, folder: string, binary: string): Promise<Measured[]> =>
+  withStage(binary, folder, async (stage) => {
+    const measured: Measured[] = []
+    await rows[0]!.prepare?.(stage, size, folder)
+    for (const row of rows) {
+      const isOfOther = binary !== BINARY
+      // An earlier build may lack the command.
+      const ours = await row
+        .ours(stage, size, folder)
+        .catch((error) => (isOfOther ? console.error(error.message) : Promise.reject(error)))
+      if (ours === undefined) continue
+      const theirs = isOfOther ? undefined : await row.peer?.work(stage, size, folder)
+      measured.push({ row, size, isOfOther, ours, theirs })
+    }
+    return measured
+  })
+
+function resultOf({ size: usual, judgedBy, peer }: Row, measured: readonly Measured[]): object {
+  const result: Record<string, string | number | null> = { judgedBy }
+  const base = measured.find(({ size }) => size === usual)!.ours[judgedBy]
+  for (const { size, isOfOther, ours, theirs } of measured) {
+    result[`${size}.${isOfOther ? 'other' : 'ours'}`] = shown(ours)
+    if (isOfOther) result.ofOther = round(base / ours[judgedBy], 2)
+    if (theirs !== undefined) {
+      const ratio = ours[judgedBy] / theirs[judgedBy]
+      result[`${size}.peer`] = `${shown(theirs)} (${peer!.name})`
+      result[`${size}.ratio`] = size >= usual ? beside(ratio, peer!.limit) : round(ratio, 2)
+    }
+    if (size > usual) result.growth = beside(ours[judgedBy] / base, MAX_GROWTH)
+  }
+  return result
 }

@@ -35,12 +35,12 @@ export const SCHEMAS = {
 
 export const KEYS = 10_000
 
-/** Returns the path of a file with one order in each line. A key is followed by `|`. */
+/** Returns the path of a file with one order in each line. A key is followed by `|`. Beyond 100,000 the orders repeat. */
 export function ordersFile(folder: string, count: number, hasKeys = false): string {
   const path = join(folder, `orders-${count}-${hasKeys}`)
   if (existsSync(path)) return path
   const lineOf = (id: number) => `${hasKeys ? `order-${id % KEYS}|` : ''}${JSON.stringify(orderOf(id))}\n`
-  for (let from = 0; from < count; from += 10_000)
-    appendFileSync(path, Array.from({ length: Math.min(10_000, count - from) }, (_, at) => lineOf(from + at)).join(''))
+  const block = Buffer.from(Array.from({ length: Math.min(count, 100_000) }, (_, id) => lineOf(id)).join(''))
+  for (let from = 0; from < count; from += 100_000) appendFileSync(path, block)
   return path
 }
