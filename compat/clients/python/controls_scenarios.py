@@ -12,7 +12,7 @@ from confluent_kafka import Consumer, Producer
 
 from runner import eventually_equal, scenario
 
-ODRADEK = pathlib.Path(__file__).parents[2] / "bin" / "odradek.js"
+ODRADEK = pathlib.Path(__file__).parents[3] / "bin" / "odradek.js"
 
 
 class Broker:
