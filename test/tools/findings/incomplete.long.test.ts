@@ -15,7 +15,7 @@ import { reportOf, Unchecked } from '../../../src/tools/findings/report.ts'
 import { Survey } from '../../../src/tools/findings/survey.ts'
 import { NoAnswer } from '../../../src/tools/findings/time-limit.ts'
 import { start } from '../controls/setup.ts'
-import { connect, doctor } from './setup.ts'
+import { connect, doctor, runCheck } from './setup.ts'
 
 /**
  * Intercepts the requests of all clients in this process until the test ends. If `replace` returns a response for a
@@ -61,6 +61,20 @@ t.test('`odradek doctor` does not judge a node of another release, and says whic
   const { code, stdout } = await patientDoctor(broker.bootstrapServers)
   t.equal(code, 3)
   t.match(stdout, 'Node 1 runs another release of Odradek: use the command of that release.')
+})
+
+t.test('`odradek scrub` does not say "no damage" if all nodes run another release', async (t) => {
+  const { broker } = await start(t, { orders: {} })
+  const configs = [{ name: observationKey('scrub'), value: JSON.stringify([{ nodeId: 1 }]) }]
+  intercept(t, (key, body) =>
+    key === API_KEY.DESCRIBE_CONFIGS && JSON.stringify(body).includes(configs[0]!.name)
+      ? Promise.resolve({ results: [{ errorCode: 0, configs }] })
+      : undefined,
+  )
+  t.match(await runCheck('scrub', broker.bootstrapServers), {
+    code: 3,
+    stdout: /Node 1 runs another release.*\nNo node was checked\.\n$/,
+  })
 })
 
 t.test(

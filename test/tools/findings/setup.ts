@@ -32,9 +32,11 @@ export async function onlyFinding(t: Test, broker: TestControls): Promise<Findin
   return findings[0]!
 }
 
-/** Runs `odradek doctor` in this process. The result has the exit code that the program would have. */
-export async function doctor(bootstrap: string, ...args: string[]) {
-  const result = await runCommand(['doctor', '-b', bootstrap, ...args])
+export const doctor = (bootstrap: string, ...args: string[]) => runCheck('doctor', bootstrap, ...args)
+
+/** Runs a command in this process. The result has the exit code that the program would have. */
+export async function runCheck(command: 'doctor' | 'scrub', bootstrap: string, ...args: string[]) {
+  const result = await runCommand([command, '-b', bootstrap, ...args])
   const code = process.exitCode || result.code
   process.exitCode = 0
   return { ...result, code }

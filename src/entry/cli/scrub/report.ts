@@ -29,7 +29,7 @@ export function scrubReport({ brokers, nodes, unchecked }: ClusterScrub) {
   ]
   const checked = nodes.filter(({ first }) => !unchecked.has(first.nodeId))
   const controllers = checked.filter(({ first }) => !brokers.includes(first.nodeId)).length
-  const where = counts({ broker: checked.length - controllers, controller: controllers }) || 'no node'
+  const where = counts({ broker: checked.length - controllers, controller: controllers })
   const repaired = counts({
     range: total(nodes, (node) => total(repairsOf(node), ({ added }) => added)),
     file: total(nodes, ({ first, last }) => last.scrub.repairedFiles - first.scrub.repairedFiles),
@@ -50,7 +50,7 @@ export function scrubReport({ brokers, nodes, unchecked }: ClusterScrub) {
     ...omissionLines(nodes),
     ...gaps,
     ...leftOut,
-    `Checked ${byteSize(total(checked, bytesRead))} on ${where}: ${result}.`,
+    where === '' ? 'No node was checked.' : `Checked ${byteSize(total(checked, bytesRead))} on ${where}: ${result}.`,
   ]
   return { lines, isDamaged, isComplete: leftOut.length === 0 }
 }
