@@ -78,7 +78,9 @@ export class TextLines implements LineParser {
     if (++this.#lineNumber === 1) this.#lookAtFirst(line)
     if (this.#lineNumber <= SAMPLED_LINES && !this.#isBinary && line.includes(0)) {
       this.#isBinary = true
-      warn('the input has binary data, and is split at each line end; to write a file as one record, give --file.')
+      warn(
+        'the input has binary data, and is split at each line end; to write a file as one record, give --file. If it is text in UTF-16, save it as UTF-8.',
+      )
     }
     if (this.#options.skipsBlankLines && line.every((byte) => byte === SPACE || byte === TAB)) {
       this.#lastRecord = this.#lineNumber

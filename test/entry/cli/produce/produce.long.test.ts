@@ -91,6 +91,9 @@ t.test('command-line tools against a running broker', async (t) => {
       t.strictSame(await odradek(`produce text-${index} -K \\t`, input), { code: 0, stdout: '', stderr: '' })
       t.equal(await printed(`consume text-${index} -e -K =`), 'k=ä\nl=b\n')
     }
+    t.match(await odradek('produce unmarked', utf16.subarray(2)), {
+      stderr: /If it is text in UTF-16, save it as UTF-8/,
+    })
     t.match(await odradek('produce small', utf16.subarray(0, -1)), {
       code: 1,
       stderr: /not text in UTF-8, or in UTF-16/,
