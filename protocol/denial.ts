@@ -1,4 +1,4 @@
-// How a broker tells the tools of a request that the ACLs have denied. Earlier releases do not send it.
+// How a broker tells the tools of a request that the ACLs have denied.
 
 /** Operations and types of resources are spelled as in the protocol's tables, such as DESCRIBE_CONFIGS. */
 export interface Denial {

@@ -2,7 +2,7 @@
 import type { TieredPartition } from './observations.ts'
 import type { Offsets } from './offsets.ts'
 
-/** Earlier releases leave the added fields out. */
+/** A broker without a store leaves the added fields out. */
 export interface LedTieredPartition extends TieredPartition {
   /** The age of the oldest record that the store lacks, or of an earlier one in its segment. */
   readonly unstoredMs?: number

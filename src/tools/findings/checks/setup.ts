@@ -42,7 +42,7 @@ export function uncountedVoters(nodes: readonly DamageEvidence[], { state }: Sur
       severity: 'warning',
       summary: `Controller ${nodeId} does not vote, because the nodes differ in controller.quorum.voters.`,
       evidence: [
-        `It has the voters ${listed(setup!.staticVoters)}, and the active controller has ${listed(state.voters)}.`,
+        `It has the voters ${listed(setup.staticVoters)}, and the active controller has ${listed(state.voters)}.`,
       ],
       advice: 'Static voters cannot be added safely. Make the voters dynamic first: see docs/changes.md.',
       nodeId,
