@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 
 /** What to do with a file that has no byte-order mark and is not UTF-8. Java's properties files may be Latin-1. */
-export type UnmarkedText = 'refuse' | 'latin1'
+type UnmarkedText = 'refuse' | 'latin1'
 
 const MARKS = { 'utf-8': 'efbbbf', 'utf-16le': 'fffe', 'utf-16be': 'feff' } as const
 export type MarkedEncoding = keyof typeof MARKS

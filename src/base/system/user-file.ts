@@ -1,11 +1,10 @@
 import { readFileSync, statSync } from 'node:fs'
-import { decodeTextFile, type UnmarkedText } from '../text-file.ts'
+import { decodeTextFile } from '../text-file.ts'
 
 export interface UserFileOptions {
   readonly maxBytes?: number
   /** A node that runs must not wait for a pipe or a device. */
   readonly onlyRegular?: boolean
-  readonly otherwise?: UnmarkedText
 }
 
 export class MissingFile extends Error {
@@ -30,4 +29,4 @@ export function readUserFile(path: string, { maxBytes = Infinity, onlyRegular }:
 }
 
 export const readUserText = (path: string, options: UserFileOptions = {}): string =>
-  decodeTextFile(readUserFile(path, options), options.otherwise)
+  decodeTextFile(readUserFile(path, options))

@@ -1,5 +1,7 @@
+import { isUtf8 } from 'node:buffer'
 import { parseJavaProperties } from '../../../protocol/checkpoint/java-properties.ts'
-import { MissingFile, readUserText } from '../../base/system/user-file.ts'
+import { MissingFile, readUserFile } from '../../base/system/user-file.ts'
+import { decodeTextFile } from '../../base/text-file.ts'
 import { ConfigError } from './config-sources.ts'
 import { withoutStrayLines } from './stray-lines.ts'
 
@@ -15,6 +17,9 @@ const MAX_REFERRED_BYTES = 8 * 1024 * 1024
  */
 const VARIABLE =
   /^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=[ \t]*(?:"((?:\\[\s\S]|[^"\\])*)"|'([^']*)'|(.*?))(?:[ \t]+#.*|[ \t]*)$/gm
+
+/** Matches a line that is a comment in a properties file, an `.env` file or a JAAS file. */
+const COMMENT = /^[ \t]*([#!]|\/\/)/
 
 /**
  * Reads a file in Java's properties format. The file is decoded as UTF-8 if it is valid UTF-8, and otherwise as
@@ -38,11 +43,23 @@ export const readNodeConfig = (path: string): Record<'file' | 'environment', Rec
  * such as "it is a directory". The caller must add the context.
  */
 export const readReferredFile = (path: string): string =>
-  readUserText(path, { maxBytes: MAX_REFERRED_BYTES, onlyRegular: true, otherwise: 'latin1' })
+  settingsText(readUserFile(path, { maxBytes: MAX_REFERRED_BYTES, onlyRegular: true }))
+
+/** Refuses a file whose bytes are read as Latin-1 although a setting is in UTF-8, since its value would change. */
+function settingsText(bytes: Buffer): string {
+  const text = decodeTextFile(bytes, 'latin1')
+  if (text !== bytes.toString('latin1')) return text
+  const lines = text.split(/\r\n?|\n/)
+  const isValid = (line: string) => isUtf8(Buffer.from(line, 'latin1'))
+  const utf8 = lines.findIndex((line) => /[\x80-\xff]/.test(line) && !COMMENT.test(line) && isValid(line))
+  if (utf8 < 0) return text
+  const other = lines.findIndex((line) => !isValid(line))
+  throw new Error(`line ${utf8 + 1} is in UTF-8, but line ${other + 1} is not; save both in one encoding`)
+}
 
 function readConfig<T>(path: string, parse: (text: string) => T): T {
   try {
-    return parse(readUserText(path, { otherwise: 'latin1' }))
+    return parse(settingsText(readUserFile(path)))
   } catch (cause) {
     if (cause instanceof MissingFile) throw new ConfigError(`The configuration file ${path} does not exist.`)
     throw new ConfigError(`The configuration file ${path} cannot be read: ${(cause as Error).message}`, { cause })

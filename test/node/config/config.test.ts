@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { removeTemporaryDirectory } from '../../../src/base/system/temporary-directory.ts'
 import { ConfigError, readPropertiesFile, resolveConfig } from '../../../src/node/config/config.ts'
-import { readNodeConfig } from '../../../src/node/config/config-files.ts'
+import { readNodeConfig, readReferredFile } from '../../../src/node/config/config-files.ts'
 import { keyOfVariable, mergeSources, parseTopicSpec } from '../../../src/node/config/config-sources.ts'
 import { setUp } from '../../../src/node/config/options.ts'
 
@@ -209,6 +209,21 @@ t.test('a properties file is read correctly in each supported text encoding', as
   const path = join(dir, 'unmarked.properties')
   writeFileSync(path, Buffer.from(text, 'utf16le'))
   t.throws(() => readPropertiesFile(path), { name: 'ConfigError', message: /unmarked\.properties.*not text in UTF-8/ })
+})
+
+t.test('a setting in UTF-8 is not read as Latin-1 because of another line', async (t) => {
+  const dir = mkdtempSync(join(tmpdir(), 'odradek-config-'))
+  t.teardown(() => rmSync(dir, { recursive: true }))
+  const path = join(dir, 'server.properties')
+  const save = (latin1: string, utf8: string) =>
+    writeFileSync(path, Buffer.concat([Buffer.from(latin1, 'latin1'), Buffer.from(utf8)]))
+  save('# für Köln\r\n\r\n', 'ssl.key.password=Müller\r\n')
+  for (const read of [readPropertiesFile, readNodeConfig, readReferredFile])
+    t.throws(() => read(path), /line 3 is in UTF-8, but line 1 is not; save both in one encoding$/)
+  save('broker.rack=Köln\n', '  # für Köln\n')
+  t.strictSame(readPropertiesFile(path), { 'broker.rack': 'Köln' }, 'a comment in UTF-8 changes no setting')
+  save('', 'broker.rack=Ã¼\n')
+  t.strictSame(readPropertiesFile(path), { 'broker.rack': 'Ã¼' }, 'valid UTF-8 is never in doubt')
 })
 
 t.test('the error for a missing properties file names the path of the file', async (t) => {

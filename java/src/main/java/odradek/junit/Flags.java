@@ -1,14 +1,16 @@
 package odradek.junit;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.File;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringReader;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Properties;
 import java.util.function.UnaryOperator;
@@ -70,13 +72,27 @@ final class Flags {
     }
 
     /** Takes the encodings that the broker takes: UTF-16 with a byte-order mark, UTF-8, or else Latin-1. */
-    private static String decode(byte[] bytes) {
-        if (bytes.length > 0 && (bytes[0] & 0xfe) == 0xfe) return new String(bytes, StandardCharsets.UTF_16);
-        try {
-            return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString().replaceFirst("^\uFEFF", "");
-        } catch (CharacterCodingException notUtf8) {
-            return new String(bytes, StandardCharsets.ISO_8859_1);
+    static String decode(byte[] bytes) throws IOException {
+        var isUtf16 = bytes.length > 0 && (bytes[0] & 0xfe) == 0xfe;
+        var text = isUtf16 ? new String(bytes, UTF_16) : isUtf8(bytes) ? new String(bytes, UTF_8) : latin1(bytes);
+        if (text.indexOf(0) >= 0) throw new IOException("it is not text in UTF-8, or in UTF-16 with a byte-order mark");
+        return text.replaceFirst("^\uFEFF", "");
+    }
+
+    /** Refuses a setting in UTF-8, since its value would change. */
+    private static String latin1(byte[] bytes) throws IOException {
+        var text = new String(bytes, ISO_8859_1);
+        var lines = text.lines().toList();
+        for (var index = 0; index < lines.size(); index++) {
+            var line = lines.get(index);
+            if (line.matches("(?s)(?![ \\t]*[#!]).*\\P{ASCII}.*") && isUtf8(line.getBytes(ISO_8859_1)))
+                throw new IOException("line " + (index + 1) + " is in UTF-8, but another is not; save both in one encoding");
         }
+        return text;
+    }
+
+    private static boolean isUtf8(byte[] bytes) {
+        return Arrays.equals(bytes, new String(bytes, UTF_8).getBytes(UTF_8));
     }
 
     /** Opens a resource or a file, or returns null. As in Spring, a location without a prefix may name a resource. */
