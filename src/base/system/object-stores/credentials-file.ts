@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { type Credentials, checkedCredentials, ObjectStoreError } from '../../object-store.ts'
+import { decodeTextFile } from '../../text-file.ts'
 
 const KEYS = ['aws.access.key.id', 'aws.secret.access.key', 'aws.session.token']
 
@@ -7,7 +8,8 @@ const KEYS = ['aws.access.key.id', 'aws.secret.access.key', 'aws.session.token']
 export async function readCredentials(file: string, profile: string): Promise<Credentials> {
   const values = new Map<string, string>()
   let section = profile
-  for (const line of (await readFile(file, 'utf8')).split('\n').map((text) => text.trim())) {
+  const text = decodeTextFile(await readFile(file), 'latin1')
+  for (const line of text.split('\n').map((one) => one.trim())) {
     const at = line.indexOf('=')
     if (line.startsWith('[')) section = line.slice(1, line.indexOf(']')).trim()
     else if (at > 0 && section === profile) values.set(keyOf(line.slice(0, at)), line.slice(at + 1).trim())

@@ -148,6 +148,8 @@ t.test('credentials in a file are renewed while the store is open', async (t) =>
   t.equal(await keyInUse(), 'ours')
   writeFileSync(file, 'rsm.config.aws.access.key.id=renewed\nrsm.config.aws.secret.access.key=b')
   t.equal(await keyInUse(), 'renewed')
+  writeFileSync(file, `\ufeff${profile('ours')}`, 'utf16le')
+  t.equal(await keyInUse(), 'ours', 'as PowerShell saves it')
 })
 
 t.test(
