@@ -402,11 +402,17 @@ class Controls:
 
 
 def _reading(decode: bool, latest: bool) -> Fields:
-    return {"format": "parts" if decode else "records", "latest": "true" if latest else None}
+    form: Fields = {"format": "parts"} if decode else {"format": "records", "object_hook": _as_message}
+    return {**form, "latest": "true" if latest else None}
 
 
-def _messages_of(records: list[Fields], decode: bool) -> list[Message]:
+def _as_message(fields: Fields) -> Message | Fields:
+    """Converts each record as soon as it is parsed, which takes less time and memory than a list of dictionaries."""
+    return message_of(fields) if "offset" in fields else fields
+
+
+def _messages_of(records: list[Any], decode: bool) -> list[Message]:
     if not decode:
-        return [message_of(record) for record in records]
+        return records
     warn_of_notes(records)
     return [decoded_message_of(record) for record in records]

@@ -1,4 +1,5 @@
 import json
+from collections.abc import Callable
 from contextlib import closing
 from http import HTTPStatus
 from http.client import HTTPConnection, HTTPException
@@ -9,6 +10,8 @@ from ._errors import ControlError, WaitTimeout
 from ._names import camel_case, snake_case, with_python_names
 
 __tracebackhide__ = True
+
+ObjectHook = Callable[[dict[str, Any]], object]
 
 
 class Http:
@@ -23,12 +26,12 @@ class Http:
     def with_timeout(self, seconds: float) -> "Http":
         return Http(self._url, self._token, seconds)
 
-    def get(self, *path: object, **query: object) -> Any:
+    def get(self, *path: object, **query: Any) -> Any:
         return _snake_case(self.get_raw(*path, **query))
 
-    def get_raw(self, *path: object, **query: object) -> Any:
-        """Leaves the names of the answer as the broker spells them."""
-        return self._call("GET", f"{_path(path)}?{urlencode(_given(query))}")
+    def get_raw(self, *path: object, object_hook: ObjectHook | None = None, **query: Any) -> Any:
+        """Leaves the names of the answer as the broker spells them. `object_hook` is that of `json.loads`."""
+        return self._call("GET", f"{_path(path)}?{urlencode(_given(query))}", None, object_hook)
 
     def post(self, *path: object, **body: object) -> Any:
         return _snake_case(self._call("POST", _path(path), json.dumps(_given(body), allow_nan=False).encode()))
@@ -36,7 +39,7 @@ class Http:
     def delete(self, *path: object) -> Any:
         return _snake_case(self._call("DELETE", _path(path)))
 
-    def _call(self, method: str, target: str, body: bytes | None = None) -> Any:
+    def _call(self, method: str, target: str, body: bytes | None = None, object_hook: ObjectHook | None = None) -> Any:
         try:
             with closing(HTTPConnection(urlsplit(self._url).netloc, timeout=self._timeout)) as connection:
                 connection.request(method, target, body, self._headers)
@@ -45,7 +48,7 @@ class Http:
         except (OSError, HTTPException) as error:
             raise ControlError(f"the broker at {self._url} does not answer: {error}") from error
         if response.status == HTTPStatus.OK:
-            return json.loads(text)
+            return json.loads(text, object_hook=object_hook)
         try:
             message = json.loads(text)["error"]
         except ValueError:
