@@ -17,20 +17,37 @@ type Newest = ReadonlyMap<string, { readonly end: number; readonly timestamp: nu
  */
 const lastNewest = new WeakMap<Client, Newest>()
 
-async function newestTimestamps(client: Client, partitions: readonly LedPartition[]): Promise<Newest> {
+/** @param enoughMs once one partition has a record of this time, the topic's other partitions may be left out */
+async function newestTimestamps(
+  client: Client,
+  partitions: readonly LedPartition[],
+  enoughMs = Number.POSITIVE_INFINITY,
+): Promise<Newest> {
   const { offsets: ends } = await knownOffsets(client, partitions, OFFSET_OF.LATEST)
   const newest = new Map([...(lastNewest.get(client) ?? [])].filter(([key, { end }]) => ends.get(key) === end))
   for (const [key, end] of ends) if (end === 0) newest.set(key, { end, timestamp: NO_RECORD })
-  const changed = partitions.filter((each) => ends.has(partitionKey(each)) && !newest.has(partitionKey(each)))
-  const answer = await tryOffsetsAt(client, changed, OFFSET_OF.MAX_TIMESTAMP).catch(() => undefined)
-  for (const [key, { timestamp }] of answer?.found ?? []) newest.set(key, { end: ends.get(key)!, timestamp })
+  const isChanged = (one: LedPartition) => ends.has(partitionKey(one)) && !newest.has(partitionKey(one))
+  const isEnough = (one: LedPartition) => (newest.get(partitionKey(one))?.timestamp ?? NO_RECORD) >= enoughMs
+  const byTopic = [...groupBy(partitions, ({ topic }) => topic).values()]
+  for (const most of enoughMs < Number.POSITIVE_INFINITY ? [1, undefined] : [undefined]) {
+    const asked = byTopic.flatMap((ofTopic) => (ofTopic.some(isEnough) ? [] : ofTopic.filter(isChanged).slice(0, most)))
+    const answer = await tryOffsetsAt(client, asked, OFFSET_OF.MAX_TIMESTAMP).catch(() => undefined)
+    for (const [key, { timestamp }] of answer?.found ?? []) newest.set(key, { end: ends.get(key)!, timestamp })
+  }
   lastNewest.set(client, newest)
   return newest
 }
 
-/** Returns the newest timestamp of each topic that may have had a record. One that is unknown counts as 0. */
-export async function lastWrites(client: Client, partitions: readonly LedPartition[]): Promise<Map<string, number>> {
-  const newest = await newestTimestamps(client, partitions)
+/**
+ * Returns the newest timestamp of each topic that may have had a record, or else one that is at least `enoughMs`. One that
+ * is unknown counts as 0.
+ */
+export async function lastWrites(
+  client: Client,
+  partitions: readonly LedPartition[],
+  enoughMs: number,
+): Promise<Map<string, number>> {
+  const newest = await newestTimestamps(client, partitions, enoughMs)
   const times = new Map<string, number>()
   for (const one of partitions) {
     const { end, timestamp = 0 } = newest.get(partitionKey(one)) ?? {}

@@ -64,6 +64,22 @@ t.test("a topic with a record precedes a group's many empty ones, which lack no 
   )
 })
 
+t.test('a topic counts as busy whichever of its partitions has the new record', async (t) => {
+  const old = Array.from({ length: 40 }, (_, at) => `old-${at}`)
+  const topics = [...old, 'to-first', 'to-last']
+  const { broker } = await start(t, Object.fromEntries(topics.map((name) => [name, 2])), { console: true })
+  const timestamp = new Date(Date.now() - 600_000)
+  for (const topic of topics)
+    await broker.produce(
+      topic,
+      [0, 1].map((partition) => ({ partition, timestamp, value: 'old' })),
+    )
+  await broker.produce('to-first', [{ partition: 0, value: 'new' }])
+  await broker.produce('to-last', [{ partition: 1, value: 'new' }])
+  const flow = await routesAt(broker.consoleUrl).get<Flow>('flow')
+  t.same(flow.topics.map(({ name }) => name).slice(-2), ['to-first', 'to-last'])
+})
+
 t.test('without traffic in the journal, the flow has writers, commits and lag, and says what it lacks', async (t) => {
   const config = { 'odradek.journal.traffic.enable': 'false' }
   const { broker, kafka } = await start(t, { orders: 1 }, { console: true, config })

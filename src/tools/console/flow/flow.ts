@@ -14,7 +14,7 @@ import { knownOffsets } from '../partitions.ts'
 import { sum } from '../sum.ts'
 import { lastWrites } from '../topic-use.ts'
 import { type Count, JournalTail, keyOf } from './journal-tail.ts'
-import { MOST, partOf } from './part.ts'
+import { MOST, partOf, RECENT_MS } from './part.ts'
 import { serviceName } from './service-name.ts'
 
 const ROLES: readonly Count['role'][] = ['writer', 'group', 'reader']
@@ -119,7 +119,8 @@ function withoutOffsets(group: FoundGroup) {
 /** The ages matter only if there are too many topics to show. */
 async function agesOf(client: Client, topics: readonly TopicMetadata[]) {
   if (topics.length <= MOST.topics) return () => 0
-  const [times, nowMs] = [await lastWrites(client, ledPartitions(topics)), client.system.clock.wallMs()]
+  const nowMs = client.system.clock.wallMs()
+  const times = await lastWrites(client, ledPartitions(topics), nowMs - RECENT_MS)
   return (topic: string) => (times.has(topic) ? nowMs - times.get(topic)! : undefined)
 }
 

@@ -3,8 +3,9 @@ import type { Count } from './journal-tail.ts'
 
 /** A picture with more is unreadable, and its layout would block the browser. `folded` limits only the answer's size. */
 export const MOST = { topics: 30, arrows: 90, folded: 500 }
+export const RECENT_MS = 60_000
 /** Topics within one of these ages keep the order of their names, so that traffic does not change the choice. */
-const AGES_MS = [60_000, 3_600_000, Number.POSITIVE_INFINITY]
+const AGES_MS = [RECENT_MS, 3_600_000, Number.POSITIVE_INFINITY]
 
 type Arrow = Omit<Count, 'total'>
 
