@@ -16,6 +16,7 @@ const COMMANDS = new Map<string | undefined, () => Promise<Command>>([
   ['quotas', async () => (await import('./quotas.ts')).quotasCommand],
   ['schemas', async () => (await import('./schemas.ts')).schemasCommand],
   ['topics', async () => (await import('./topics/topics.ts')).topicsCommand],
+  ['trace', async () => (await import('./watch/trace.ts')).traceCommand],
   ['transactions', async () => (await import('./transactions/transactions.ts')).transactionsCommand],
   ['users', async () => (await import('./users.ts')).usersCommand],
 ])
