@@ -28,9 +28,9 @@ called = set()
 def _note_routes():
     call = Http._call
 
-    def noted(self, method, target, body=None):
+    def noted(self, method, target, *rest):
         called.add(f"{method} {target.partition('?')[0]}")
-        return call(self, method, target, body)
+        return call(self, method, target, *rest)
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(Http, "_call", noted)
