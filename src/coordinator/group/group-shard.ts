@@ -9,8 +9,9 @@ import { joinTimer, sessionTimer, syncTimer } from './classic/generation.ts'
 import type { ClassicGroup } from './classic/group.ts'
 import { joinFailed, syncFailed } from './classic/member.ts'
 import { prepareRebalance, prolongSession } from './classic/rebalance.ts'
-import { groupFromStored, isOutdated } from './classic/stored.ts'
+import { groupFromStored } from './classic/stored.ts'
 import { ConsumerGroup } from './consumer/consumer-group.ts'
+import { hasUnownedPartition } from './consumer/downgrade.ts'
 import type { ConsumerRecord } from './consumer/records.ts'
 import { type GroupEnvironment, NOTHING } from './environment.ts'
 import type { Group } from './group.ts'
@@ -44,6 +45,9 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   readonly #stored: TimelineMap<string, StoredGroup>
   readonly #live = new Map<string, ClassicGroup>()
   readonly #modern: TimelineMap<string, AnyModernGroup>
+  /** The classic groups whose latest record has replaced a consumer group. It lacks the rebalance that may be due. */
+  readonly #downgraded = new Set<string>()
+  #lastRemoved: string | undefined
   readonly #timeline: Timeline
   readonly #fits: ShardContext<GroupRecord>['fits']
   readonly #bytes: BytesByGroup
@@ -228,6 +232,9 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   }
 
   #replayGroup({ groupId, value }: GroupMetadataRecord): void {
+    if (value !== null && groupId === this.#lastRemoved) this.#downgraded.add(groupId)
+    else this.#downgraded.delete(groupId)
+    this.#lastRemoved = undefined
     if (value !== null) {
       this.#stored.set(groupId, value)
       // The id now belongs to a classic group, so any consumer group with this id is a leftover. Older Kafka releases
@@ -251,8 +258,10 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     const { type, groupId, part, value } = record
     if (value !== null && this.#modern.get(groupId)?.type !== type) this.#modern.set(groupId, this.#newGroup(record))
     const group: { replay(record: ModernRecord): void } | undefined = ofType(type, this.#modern.get(groupId))
-    if (group && part === 'group' && value === null) this.#modern.delete(groupId)
-    else group?.replay(record)
+    if (group && part === 'group' && value === null) {
+      this.#modern.delete(groupId)
+      this.#lastRemoved = groupId
+    } else group?.replay(record)
   }
 
   #newGroup({ type, groupId }: ModernRecord): AnyModernGroup {
@@ -267,7 +276,8 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     this.addClassic(group)
     const maxSize = this.env.config['group.max.size']
     if (group.members.size > maxSize) prepareRebalance(this.env, group, `the group has more than ${maxSize} members`)
-    else if (isOutdated(value)) prepareRebalance(this.env, group, 'the group is classic again')
+    else if (this.#downgraded.has(groupId) && hasUnownedPartition(this.env, group))
+      prepareRebalance(this.env, group, 'the group is classic again')
   }
 
   /** Removes a classic group, and answers its waiting JoinGroup and SyncGroup requests with the error `code`. */

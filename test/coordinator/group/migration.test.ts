@@ -99,3 +99,8 @@ t.test('a group that is classic again without a rebalance stays stable at its ne
   const next = await g.restart()
   t.equal(await follow(next, { memberId: ids[0]!, generationId: memberEpoch }), undefined)
 })
+
+t.test('a classic group whose leader has left out a partition stays stable at its next coordinator', async (t) => {
+  const { g, ids } = await classicGroup({ a: [0, 1] })
+  t.equal(await follow(await g.restart(), { memberId: ids[0]!, generationId: 1 }), undefined)
+})

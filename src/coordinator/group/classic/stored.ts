@@ -7,11 +7,7 @@ import { type ClassicMember, metadataOf, NO_BYTES } from './member.ts'
  * `group` only after the record is committed.
  */
 export function groupRecord(group: ClassicGroup, assignments?: ReadonlyMap<string, Buffer>): GroupRecord {
-  return { type: 'group', groupId: group.groupId, value: storedOf(group, assignments) }
-}
-
-function storedOf(group: ClassicGroup, assignments?: ReadonlyMap<string, Buffer>): StoredGroup {
-  return {
+  const value: StoredGroup = {
     protocolType: group.protocolType ?? '',
     generation: group.generationId,
     protocol: group.protocolName,
@@ -28,17 +24,8 @@ function storedOf(group: ClassicGroup, assignments?: ReadonlyMap<string, Buffer>
       assignment: assignments ? (assignments.get(member.memberId) ?? NO_BYTES) : member.assignment,
     })),
   }
+  return { type: 'group', groupId: group.groupId, value }
 }
-
-/**
- * Returns the record of a group whose assignment is outdated. It names no leader, which makes the next coordinator
- * rebalance the group. Apache Kafka takes any member as the leader.
- */
-export function outdatedGroupRecord(group: ClassicGroup): GroupRecord {
-  return { type: 'group', groupId: group.groupId, value: { ...storedOf(group), leader: null } }
-}
-
-export const isOutdated = ({ members, leader }: StoredGroup): boolean => members.length > 0 && leader === null
 
 export function newGroupRecord(group: ClassicGroup): GroupRecord {
   const value: StoredGroup = {

@@ -1,13 +1,13 @@
 import { ClassicGroup } from '../classic/group.ts'
 import { type ClassicMember, metadataOf, NO_BYTES } from '../classic/member.ts'
 import { prepareRebalance } from '../classic/rebalance.ts'
-import { groupRecord, outdatedGroupRecord } from '../classic/stored.ts'
+import { groupRecord } from '../classic/stored.ts'
 import type { GroupEnvironment } from '../environment.ts'
 import type { RebalanceReason } from '../group-event.ts'
 import type { GroupShard } from '../group-shard.ts'
 import { NO_PARTITIONS } from '../modern/partitions.ts'
 import type { GroupChange } from './change.ts'
-import { encodeAssignment } from './embedded-protocol.ts'
+import { decodeAssignment, encodeAssignment } from './embedded-protocol.ts'
 import type { Member } from './member.ts'
 import { mayConvert } from './migration-policy.ts'
 
@@ -41,10 +41,7 @@ export function downgrade(
     const target = change.targets.get(member.memberId) ?? NO_PARTITIONS
     member.assignment = encodeAssignment(env.topics, target, metadataOf(member, group.protocolName))
   }
-  const records = [
-    ...change.tombstones(),
-    rebalanceReason === undefined ? groupRecord(group) : outdatedGroupRecord(group),
-  ]
+  const records = [...change.tombstones(), groupRecord(group)]
   if (!shard.admits([...change.records, ...records])) return false
   for (const record of records) change.records.push(record)
   shard.addClassic(group)
@@ -52,6 +49,15 @@ export function downgrade(
   // which cannot happen before the members have rejoined.
   if (rebalanceReason !== undefined) prepareRebalance(env, group, rebalanceReason)
   return true
+}
+
+/** Returns whether no member has been assigned some partition of the topics that the group subscribes to. */
+export function hasUnownedPartition({ topics }: GroupEnvironment, group: ClassicGroup): boolean {
+  const owned = new Map<string, number>()
+  for (const { assignment } of group.members.values())
+    for (const { topic, partitions } of decodeAssignment(assignment)?.assignedPartitions ?? [])
+      owned.set(topic, (owned.get(topic) ?? 0) + partitions.length)
+  return [...(group.subscriptions ?? [])].some((topic) => (owned.get(topic) ?? 0) < topics.partitionCountOf(topic))
 }
 
 function toClassicMember({ memberId, metadata }: Member): ClassicMember {
