@@ -1,5 +1,6 @@
 import t from 'tap'
 import { buildBatch } from '../../../protocol/records/build.ts'
+import { buildMarker } from '../../../protocol/records/control.ts'
 import { World } from '../world.ts'
 import { CopyChecker } from './copy-checker.ts'
 import { ReferenceLog } from './reference-log.ts'
@@ -51,4 +52,35 @@ t.test('the last copy may be set aside only in an undecidable case, and with a r
   t.throws(() => checker.check(), violation('the last intact copy is set aside without a report'))
   world.report({ node, event: 'loss-quarantined', message: '', fields: { dir: DIR } })
   t.doesNotThrow(() => checker.check())
+})
+
+t.test('after an undecidable case, the disks say which records compaction may remove', async (t) => {
+  const producer = { producerId: 7, producerEpoch: 0 }
+  const value = (baseOffset, isTransactional) =>
+    buildBatch({
+      baseOffset,
+      ...(isTransactional && { isTransactional, ...producer }),
+      records: [{ timestamp: 1, key: Buffer.from('key'), value: Buffer.from(`value ${baseOffset}`) }],
+    })
+  const marker = (isCommit) => buildMarker({ baseOffset: 2, isCommit, coordinatorEpoch: 0, timestamp: 1, ...producer })
+  /** Returns a check of a disk that has only `left`, although the reference log has stopped after `known`. */
+  const checking = (known, left) => {
+    const world = new World(1)
+    const { disk } = world.addNode(1, { 'log.dirs': '/data' })
+    disk.makeDir('/data/newest-0')
+    disk.replaceFile(`/data/newest-0/${'0'.repeat(20)}.log`, Buffer.concat(left))
+    const log = new ReferenceLog('newest-0')
+    for (const record of recordsIn(Buffer.concat(known))) log.add(record)
+    const undecidable = new Undecidable(world)
+    undecidable.happens('a voter has gone back in time')
+    return () => new CopyChecker(world, new Map([[log.name, log]]), undecidable).checkAll()
+  }
+  const open = [value(0, true), value(1, true)]
+  const destroyed = violation('the last intact copy is destroyed')
+  t.doesNotThrow(checking([value(0)], [value(1)]), 'a newer value')
+  t.doesNotThrow(checking(open, [open[1], marker(true)]), 'the newer value of a transaction that has committed since')
+  t.doesNotThrow(checking(open, [marker(false)]), 'a transaction that has aborted since')
+  t.throws(checking(open, [open[1]]), destroyed, 'a transaction that is still open')
+  t.throws(checking(open, [open[0], marker(true)]), destroyed, 'the newest value')
+  t.throws(checking([value(0)], [value(1, true), marker(false)]), destroyed, 'a newer value that is aborted')
 })

@@ -2,7 +2,7 @@ import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import type { SimNode } from '../sim-node.ts'
 import { must } from '../violation.ts'
 import type { Checker, World } from '../world.ts'
-import type { ReferenceLog } from './reference-log.ts'
+import { ReferenceLog } from './reference-log.ts'
 import { Census, DATA_DIR, logOfSegment, METADATA_LOG, recordsIn, type StoredRecord } from './stored-records.ts'
 import type { Undecidable } from './undecidable.ts'
 
@@ -70,23 +70,28 @@ export class CopyChecker implements Checker {
     })
   }
 
-  /** After an undecidable case the reference log stops growing, so only the disks know the newer values of a key. */
-  #isSuperseded({ isCompacted, name, end }: ReferenceLog, { key }: StoredRecord): boolean {
-    if (!isCompacted || !this.#undecidable.hasHappened) return false
-    return this.#world.nodes.some(({ disk }) =>
-      disk
-        .paths()
-        .filter((path) => logOfSegment(path) === name)
-        .some((path) => recordsIn(disk.peek(path)).some((later) => later.key === key && later.offset >= end)),
-    )
+  /**
+   * After an undecidable case the reference log stops growing. Only the disks then know the newer values of a key, and
+   * how the open transactions have ended, so each disk continues a copy of it.
+   */
+  #continued(log: ReferenceLog): ReferenceLog[] {
+    if (!log.isCompacted || !this.#undecidable.hasHappened) return []
+    return this.#world.nodes.map(({ disk }) => {
+      const segments = disk.paths().filter((path) => logOfSegment(path) === log.name)
+      const stored = segments.flatMap((path) => recordsIn(disk.peek(path))).sort((one, two) => one.offset - two.offset)
+      const copy = new ReferenceLog(log.name)
+      for (const record of [...log.records, ...stored]) if (record.offset >= copy.end) copy.add(record)
+      return copy
+    })
   }
 
   #checkLog(log: ReferenceLog, operation: string): void {
     const { nodes } = this.#world
+    const logs = [log, ...this.#continued(log)]
     const gone = this.missing(
       log,
       nodes.map(({ disk }) => disk),
-    ).filter((record) => log.isNeeded(record) && !this.#isSuperseded(log, record))
+    ).filter((record) => logs.every((one) => one.isNeeded(record)))
     if (gone.length === 0) return
     const holds = nodes.map(({ disk }) => this.#census.anywhere(disk, log.name))
     for (const record of gone) {
