@@ -2,6 +2,7 @@
 import type { DecodedRecord } from '../../../protocol/records/record.ts'
 import { MIB } from '../../base/byte-size.ts'
 import { withCommas } from '../../base/words.ts'
+import type { TopicPartition } from '../client/topic-partitions.ts'
 import { mergedByTime } from './merged.ts'
 
 export interface LatestLimits {
@@ -19,14 +20,9 @@ const HEADER_BYTES = 64
 /** The live keys exceed a limit. The message names the limit, and the caller adds what to do. */
 export class TooManyKeysError extends RangeError {}
 
-interface Source {
-  readonly topic: string
-  readonly partition: number
-}
-
 type LogRecord = DecodedRecord & { readonly hasAppendTime?: true }
 
-export interface LatestRecord extends Source {
+export interface LatestRecord extends TopicPartition {
   readonly record: LogRecord
 }
 
@@ -84,7 +80,7 @@ export class LatestRecords {
    *
    * @throws TooManyKeysError as soon as the live keys exceed a limit
    */
-  add({ topic, partition }: Source, records: Iterable<LogRecord>): void {
+  add({ topic, partition }: TopicPartition, records: Iterable<LogRecord>): void {
     const tables = this.#topics.get(topic) ?? new Map<number, Table>()
     const table = tables.get(partition) ?? new Map<string, Entry>()
     this.#topics.set(topic, tables.set(partition, table))
@@ -165,7 +161,7 @@ export class LatestRecords {
   }
 
   /** Returns whether a record is still the newest of its key. */
-  holds({ topic, partition }: Source, offset: number, key: Uint8Array): boolean {
+  holds({ topic, partition }: TopicPartition, offset: number, key: Uint8Array): boolean {
     return this.#topics.get(topic)?.get(partition)?.get(Buffer.from(key).toString('latin1'))?.offset === offset
   }
 

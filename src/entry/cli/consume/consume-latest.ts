@@ -2,13 +2,12 @@ import type { DecodedRecord } from '../../../../protocol/records/record.ts'
 import { count } from '../../../base/words.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { retrying } from '../../../tools/client/retry.ts'
-import { namedPartitions, partitionKey } from '../../../tools/client/topic-partitions.ts'
+import { namedPartitions, partitionKey, type TopicPartition } from '../../../tools/client/topic-partitions.ts'
 import { type Position, TopicReader } from '../../../tools/client/topic-reader.ts'
 import { LatestRecords, TooManyKeysError } from '../../../tools/records/latest.ts'
 import { CommandError } from '../common/command-error.ts'
 import { progress, warn } from '../common/progress.ts'
 import { readerOptions } from './consume-loops.ts'
-import type { Source } from './consume-output.ts'
 import type { Printer } from './consume-printer.ts'
 import { type Range, startPositions } from './consume-range.ts'
 
@@ -42,6 +41,6 @@ export async function consumeLatest(
   if (latest.keyless > 0) warn(`--latest has left out ${count(latest.keyless, 'record')} without a key.`)
 }
 
-function* withSources(latest: LatestRecords): Generator<DecodedRecord & Source, void, void> {
+function* withSources(latest: LatestRecords): Generator<DecodedRecord & TopicPartition, void, void> {
   for (const { topic, partition, record } of latest.records()) yield Object.assign(record, { topic, partition })
 }

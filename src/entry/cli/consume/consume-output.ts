@@ -1,4 +1,5 @@
 import type { DecodedRecord } from '../../../../protocol/records/record.ts'
+import type { TopicPartition } from '../../../tools/client/topic-partitions.ts'
 import { toRecordJson } from '../../../tools/records/record-json.ts'
 import { CommandError } from '../common/command-error.ts'
 import type { OutputBuffer } from '../common/output-buffer.ts'
@@ -10,12 +11,7 @@ export interface OutputOptions {
   keySeparator: string | undefined
 }
 
-export interface Source {
-  readonly topic: string
-  readonly partition: number
-}
-
-type Field = (record: DecodedRecord, source: Source) => Buffer | string | number | null
+type Field = (record: DecodedRecord, source: TopicPartition) => Buffer | string | number | null
 
 const value: Field = (record) => record.value
 const valueLength: Field = (record) => record.value?.length ?? -1
@@ -55,7 +51,7 @@ export const FORMAT_TOKENS =
 const bytesOf = (printed: ReturnType<Field>): Buffer =>
   Buffer.isBuffer(printed) ? printed : Buffer.from(String(printed ?? ''))
 
-export type RecordFormat = (record: DecodedRecord, source: Source, output: OutputBuffer) => void
+export type RecordFormat = (record: DecodedRecord, source: TopicPartition, output: OutputBuffer) => void
 
 /**
  * Returns the function that formats a record for output: as a line of raw bytes, by a format string, or as JSON. Throws

@@ -1,9 +1,10 @@
 import type { DecodedRecord } from '../../../../protocol/records/record.ts'
+import type { TopicPartition } from '../../../tools/client/topic-partitions.ts'
 import type { TopicReader } from '../../../tools/client/topic-reader.ts'
 import { OutputBuffer } from '../common/output-buffer.ts'
 import { isOutputClosed } from '../common/standard-output.ts'
 import type { RecordDecoder } from './consume-decode.ts'
-import type { RecordFormat, Source } from './consume-output.ts'
+import type { RecordFormat } from './consume-output.ts'
 
 interface PrinterOptions {
   readonly format: RecordFormat
@@ -41,7 +42,10 @@ export class Printer {
   }
 
   /** Prints records until the --max-messages limit is reached, and returns how many were printed. */
-  async write<One extends DecodedRecord>(records: Iterable<One>, sourceOf: (record: One) => Source): Promise<number> {
+  async write<One extends DecodedRecord>(
+    records: Iterable<One>,
+    sourceOf: (record: One) => TopicPartition,
+  ): Promise<number> {
     const before = this.#printed
     await this.#write(records, sourceOf)
     return this.#printed - before
@@ -68,17 +72,17 @@ export class Printer {
     this.#options.onProgress?.(this.#printed)
   }
 
-  /** Returns the offset of the first record that --max-messages has left out, if there is one. */
+  /** Returns the offset of the first record that is left out, after --max-messages or once the output has closed. */
   async #write<One extends DecodedRecord>(
     records: Iterable<One>,
-    sourceOf: (record: One) => Source,
+    sourceOf: (record: One) => TopicPartition,
   ): Promise<number | undefined> {
     const { decoder, format } = this.#options
     const output = this.#output
     let count = 0
     try {
       for (const record of records) {
-        if (count === this.#left) return record.offset
+        if (count >= this.left) return record.offset
         const source = sourceOf(record)
         format(decoder ? await decoder.decode(record, source.topic, source.partition) : record, source, output)
         count++

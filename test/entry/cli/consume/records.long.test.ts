@@ -5,7 +5,8 @@ import { until } from '../../../until.ts'
 import { runCommand } from '../command.ts'
 
 t.test('consume counts and folds records, not offsets', async (t) => {
-  const { broker, kafka } = await start(t, { orders: 1, stock: { config: { 'cleanup.policy': 'compact' } }, notes: 1 })
+  const topics = { orders: 1, stock: { config: { 'cleanup.policy': 'compact' } }, notes: 1, long: 1 }
+  const { broker, kafka } = await start(t, topics, { schemaRegistry: true })
   const run = (...args: string[]) => runCommand(['consume', ...args, '-f', '%s', '-b', broker.bootstrapServers])
   const printed = async (...args: string[]) => (await run(...args)).stdout
 
@@ -52,6 +53,30 @@ t.test('consume counts and folds records, not offsets', async (t) => {
     t.equal(await printed('notes', '--latest', '-n', '1'), '4')
     t.equal(await printed('notes', '--latest', '--until', '1970-01-01T00:00:00.005'), '24')
     t.match(await run('notes', '--latest', '-G', 'g'), { code: 1, stderr: /--latest cannot be combined with --group/ })
+  })
+
+  t.test('no record is decoded once the reader of the output has gone', async (t) => {
+    const lacksItsSchema = Buffer.from([0, 0, 0, 0, 99, 1])
+    const values = [...Array.from({ length: 8 }, () => 'x'.repeat(100_000)), lacksItsSchema]
+    await broker.produce(
+      'long',
+      values.map((value, index) => ({ key: String(index), value })),
+    )
+    for (const end of ['--latest', '--exit']) {
+      const args = [
+        'consume',
+        'long',
+        end,
+        '--schema-registry',
+        broker.schemaRegistryUrl,
+        '-b',
+        broker.bootstrapServers,
+      ]
+      t.match(await runCommand([...args, '--decode']), { code: 1, stderr: /cannot be decoded/ })
+      const consume = new Program({ args: [...args, '--decode'] })
+      consume.child.stdout.destroy()
+      t.equal((await consume.exited).code, 0, end)
+    }
   })
 })
 
