@@ -29,11 +29,13 @@ async function newestTimestamps(
   const isChanged = (one: LedPartition) => ends.has(partitionKey(one)) && !newest.has(partitionKey(one))
   const isEnough = (one: LedPartition) => (newest.get(partitionKey(one))?.timestamp ?? NO_RECORD) >= enoughMs
   const byTopic = [...groupBy(partitions, ({ topic }) => topic).values()]
-  for (const most of enoughMs < Number.POSITIVE_INFINITY ? [1, undefined] : [undefined]) {
+  const ask = async (most?: number) => {
     const asked = byTopic.flatMap((ofTopic) => (ofTopic.some(isEnough) ? [] : ofTopic.filter(isChanged).slice(0, most)))
     const answer = await tryOffsetsAt(client, asked, OFFSET_OF.MAX_TIMESTAMP).catch(() => undefined)
     for (const [key, { timestamp }] of answer?.found ?? []) newest.set(key, { end: ends.get(key)!, timestamp })
   }
+  if (Number.isFinite(enoughMs)) await ask(1)
+  await ask()
   lastNewest.set(client, newest)
   return newest
 }
