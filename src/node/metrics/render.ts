@@ -12,7 +12,6 @@ export interface RenderedMetrics {
  * metrics, a node can have 100,000 samples.
  */
 const SAMPLES_PER_STEP = 2000
-const PIECES_PER_LINE = 4
 
 /**
  * The registry for the metrics of the Node.js process. All nodes in the process share this registry, which is created
@@ -29,15 +28,13 @@ export async function renderMetrics(metrics: readonly Metric[]): Promise<Rendere
   }
   const blocks: string[] = []
   const lines: string[] = []
-  // Many metrics of a partition share one object of labels.
-  const texts = new Map<Sample['labels'], string>()
   for (const { name, help, type, samples, isDistinct } of metrics) {
     lines.push(`# HELP ${name} ${escaped(help)}\n# TYPE ${name} ${type}\n`)
     const series = isDistinct || samples.length < 2 ? samples : await addedUp(samples)
     for (const sample of series.length === 0 ? [{ value: 0 }] : series) {
-      const labels = texts.get(sample.labels) ?? texts.set(sample.labels, bracedText(sample.labels)).get(sample.labels)!
-      lines.push(name, labels, numberText(sample.value), '\n')
-      if (lines.length < PIECES_PER_LINE * SAMPLES_PER_STEP) continue
+      const labels = labelsText(sample.labels)
+      lines.push(labels ? `${name}{${labels}} ${numberText(sample.value)}\n` : `${name} ${numberText(sample.value)}\n`)
+      if (lines.length < SAMPLES_PER_STEP) continue
       // Until they are joined, lines take several times their length.
       blocks.push(lines.splice(0).join(''))
       await ownLoopTurn()
@@ -56,12 +53,6 @@ async function addedUp(samples: readonly Sample[]): Promise<Sample[]> {
     if ((index + 1) % SAMPLES_PER_STEP === 0) await ownLoopTurn()
   }
   return [...series.values()]
-}
-
-/** Returns what stands between the name and the value. `join` makes it one flat string, which is quick to copy. */
-function bracedText(labels: Sample['labels']): string {
-  const text = labelsText(labels)
-  return text ? ['{', text, '} '].join('') : ' '
 }
 
 function labelsText(labels: Sample['labels'] = {}, names: readonly string[] = Object.keys(labels)): string {

@@ -32,9 +32,8 @@ export interface Row {
 function sizeOf(rows: readonly Row[]): { count: number; weight: number } {
   let [count, weight] = [0, 0]
   for (const { labels, values } of rows) {
-    let [known, characters] = [0, 0]
-    for (const name in values) if (values[name as Name] !== undefined) known++
-    for (const name in labels) characters += labels[name]!.length
+    const known = Object.values(values).filter((value) => value !== undefined).length
+    const characters = Object.values(labels).reduce((sum, { length }) => sum + length, 0)
     count += known
     weight += known * (1 + Math.floor(characters / CHARACTERS_PER_SERIES))
   }
@@ -66,10 +65,8 @@ export class LimitedSeries {
     if (weight > this.#room - keptRoom) return false
     this.#room -= weight
     for (const { labels, values } of rows)
-      for (const name in values) {
-        const value = values[name as Name]
+      for (const [name, value] of Object.entries(values))
         if (value !== undefined) this.#of(name).push({ labels, value })
-      }
     return true
   }
 
