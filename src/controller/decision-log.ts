@@ -135,8 +135,8 @@ export class DecisionLog {
   }
 
   /**
-   * Waits until the records of `append` are committed. Rejects if this node stops being the active controller during
-   * the wait, because the node then cannot know whether the records will be committed.
+   * Waits until the records of `append` are committed. Rejects with NOT_CONTROLLER if this node stops being the active
+   * controller during the wait, or its log fails, because it then cannot know whether the records will be committed.
    */
   #committed(append: Promise<unknown>): Promise<unknown> {
     return new Promise((resolve, reject) => {
@@ -145,7 +145,7 @@ export class DecisionLog {
         reject(new ProtocolError(ErrorCode.NOT_CONTROLLER))
       }
       this.#waiting.add(cancel)
-      append.then(resolve, reject).finally(() => this.#waiting.delete(cancel))
+      append.then(resolve, cancel).finally(() => this.#waiting.delete(cancel))
     })
   }
 

@@ -163,7 +163,7 @@ t.test('producer ids are allocated in blocks of 1000 and never twice', async (t)
 })
 
 t.test(
-  'if a write to the metadata log fails, pending and later operations fail, and onFault is called once',
+  'if a write to the metadata log fails, pending and later operations are sent to the next controller, and only onFault gets the cause',
   async (t) => {
     const log = new ManualLog()
     const faults: unknown[] = []
@@ -171,7 +171,7 @@ t.test(
     const waiting = controller.createTopics(createRequest(newTopic('a')))
     const broken = new Error('the disk is gone')
     log.fail(broken)
-    await t.rejects(waiting, broken)
+    await t.rejects(waiting, { code: ErrorCode.NOT_CONTROLLER })
     await t.rejects(controller.createTopics(createRequest(newTopic('b'))), { code: ErrorCode.NOT_CONTROLLER })
     t.strictSame(faults, [broken])
   },
