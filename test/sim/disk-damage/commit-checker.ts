@@ -20,6 +20,8 @@ export class CommitChecker implements Checker {
   readonly #undecidable: Excuses
   /** The records that a node has written above its high watermark, by node and log. */
   readonly #pending = new Map<SimNode, Map<string, StoredRecord[]>>()
+  /** Those among them that another node has written later. */
+  readonly #replicated = new WeakSet<StoredRecord>()
   readonly #leading = new Map<SimNode, MetadataQuorum>()
   readonly #leaderEpochs = new Map<string, number>()
 
@@ -35,6 +37,13 @@ export class CommitChecker implements Checker {
   logOf(name: string): ReferenceLog {
     if (!this.logs.has(name)) this.logs.set(name, new ReferenceLog(name))
     return this.logs.get(name)!
+  }
+
+  /** Returns the records that a running node may commit without reading them again, since a follower has had them. */
+  awaitingCommit(name: string): StoredRecord[] {
+    return [...this.#pending]
+      .flatMap(([node, pending]) => (node.state === 'down' ? [] : (pending.get(name) ?? [])))
+      .filter((record) => this.#replicated.has(record))
   }
 
   check(touched: ReadonlySet<SimNode>): void {
@@ -77,6 +86,10 @@ export class CommitChecker implements Checker {
     const name = logOfSegment(path)
     const records = name === undefined ? [] : recordsIn(bytes)
     if (name === undefined || records.length === 0) return
+    const ids = new Set(records.map(({ id }) => id))
+    for (const [other, pending] of this.#pending)
+      for (const record of pending.get(name) ?? [])
+        if (other !== node && ids.has(record.id)) this.#replicated.add(record)
     const pending = this.#pending.get(node)!
     pending.set(name, [...(pending.get(name) ?? []).filter(({ offset }) => offset < records[0]!.offset), ...records])
   }

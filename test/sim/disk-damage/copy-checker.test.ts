@@ -2,6 +2,7 @@ import t from 'tap'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { buildMarker } from '../../../protocol/records/control.ts'
 import { World } from '../world.ts'
+import { CommitChecker } from './commit-checker.ts'
 import { CopyChecker } from './copy-checker.ts'
 import { ReferenceLog } from './reference-log.ts'
 import { recordsIn } from './stored-records.ts'
@@ -10,6 +11,8 @@ import { Undecidable } from './undecidable.ts'
 const DIR = '/data/events-0'
 const SEGMENT = `${DIR}/${'0'.repeat(20)}.log`
 const BATCH = buildBatch({ records: [{ timestamp: 1, key: null, value: Buffer.from('committed') }] })
+
+const commitsOf = (log) => ({ logs: new Map([[log.name, log]]), awaitingCommit: () => [] })
 
 /** Returns a cluster in which one node has the only copy of a committed batch, behind damage. */
 function lastCopy() {
@@ -20,7 +23,7 @@ function lastCopy() {
   const log = new ReferenceLog('events-0')
   log.add(recordsIn(BATCH)[0]!)
   const undecidable = new Undecidable(world)
-  return { world, node, log, undecidable, checker: new CopyChecker(world, new Map([[log.name, log]]), undecidable) }
+  return { world, node, log, undecidable, checker: new CopyChecker(world, commitsOf(log), undecidable) }
 }
 
 const violation = (kind: string) => ({ name: 'Violation', kind })
@@ -73,7 +76,7 @@ t.test('after an undecidable case, the disks say which records compaction may re
     for (const record of recordsIn(Buffer.concat(known))) log.add(record)
     const undecidable = new Undecidable(world)
     undecidable.happens('a voter has gone back in time')
-    return () => new CopyChecker(world, new Map([[log.name, log]]), undecidable).checkAll()
+    return () => new CopyChecker(world, commitsOf(log), undecidable).checkAll()
   }
   const open = [value(0, true), value(1, true)]
   const destroyed = violation('the last intact copy is destroyed')
@@ -83,4 +86,23 @@ t.test('after an undecidable case, the disks say which records compaction may re
   t.throws(checking(open, [open[1]]), destroyed, 'a transaction that is still open')
   t.throws(checking(open, [open[0], marker(true)]), destroyed, 'the newest value')
   t.throws(checking([value(0)], [value(1, true), marker(false)]), destroyed, 'a newer value that is aborted')
+})
+
+t.test("a leader's last copy of an uncommitted record may be damaged only if no follower has had it", async (t) => {
+  const world = new World(1)
+  const [leader, follower] = [1, 2].map((id) => world.addNode(id, { 'log.dirs': '/data' }))
+  const undecidable = new Undecidable(world)
+  const commits = new CommitChecker(world, undecidable)
+  const checker = new CopyChecker(world, commits, undecidable)
+  commits.logOf('events-0')
+  leader.state = 'up'
+  const empty = leader.disk.copy()
+  leader.disk.makeDir(DIR)
+  leader.disk.replaceFile(SEGMENT, BATCH)
+  world.onWrite(leader, SEGMENT, [BATCH])
+  t.ok(checker.allows(leader, empty))
+  world.onWrite(follower, SEGMENT, [BATCH])
+  t.notOk(checker.allows(leader, empty), 'the follower has lost it, but its fetch still counts')
+  leader.state = 'down'
+  t.ok(checker.allows(leader, empty), 'a new process has forgotten that fetch')
 })

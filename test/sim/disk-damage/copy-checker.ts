@@ -2,9 +2,12 @@ import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import type { SimNode } from '../sim-node.ts'
 import { must } from '../violation.ts'
 import type { Checker, World } from '../world.ts'
+import type { CommitChecker } from './commit-checker.ts'
 import { ReferenceLog } from './reference-log.ts'
 import { Census, DATA_DIR, logOfSegment, METADATA_LOG, recordsIn, type StoredRecord } from './stored-records.ts'
 import type { Undecidable } from './undecidable.ts'
+
+type Commits = Pick<CommitChecker, 'logs' | 'awaitingCommit'>
 
 const HOLDS_RECORDS = /(\.log(\.swap|\.salvaged)?|\d\.checkpoint|-\d+)$/
 const ABSTAIN_FILE = `${DATA_DIR}/${METADATA_LOG}/quorum-abstain`
@@ -16,16 +19,17 @@ const ABSTAIN_FILE = `${DATA_DIR}/${METADATA_LOG}/quorum-abstain`
  */
 export class CopyChecker implements Checker {
   readonly #world: World
-  readonly #logs: ReadonlyMap<string, ReferenceLog>
+  readonly #commits: Commits
   readonly #undecidable: Undecidable
   readonly #census = new Census()
   /** The logs to check, each with the operation that makes it necessary. */
   readonly #changed = new Map<ReferenceLog, string>()
   readonly #reports: { readonly node: SimNode; readonly line: string }[] = []
 
-  constructor(world: World, logs: ReadonlyMap<string, ReferenceLog>, undecidable: Undecidable) {
+  constructor(world: World, commits: Commits, undecidable: Undecidable) {
+    const { logs } = commits
     this.#world = world
-    this.#logs = logs
+    this.#commits = commits
     this.#undecidable = undecidable
     world.onDiskOperation = ({ host }, { kind, path }) => {
       if ((kind !== 'truncate' && kind !== 'remove' && kind !== 'rename') || !HOLDS_RECORDS.test(path)) return
@@ -43,11 +47,11 @@ export class CopyChecker implements Checker {
   }
 
   checkAll(): void {
-    for (const log of this.#logs.values()) this.#checkLog(log, 'the last step')
+    for (const log of this.#commits.logs.values()) this.#checkLog(log, 'the last step')
   }
 
   /** Returns the committed records that none of the disks has intact in its log. */
-  missing(log: ReferenceLog, disks: readonly MemoryDisk[]): StoredRecord[] {
+  missing(log: Pick<ReferenceLog, 'name' | 'records'>, disks: readonly MemoryDisk[]): StoredRecord[] {
     let left = log.records
     for (const disk of disks) {
       if (left.length === 0) break
@@ -58,14 +62,16 @@ export class CopyChecker implements Checker {
   }
 
   /**
-   * Returns whether the node's disk may become `after`: each committed record that has an intact copy must keep one.
-   * One node must also keep the whole metadata log, since voters do not piece a log together.
+   * Returns whether the node's disk may become `after`: each record that is committed, or about to be, must keep
+   * an intact copy if it has one. One node must also keep the whole metadata log, since voters do not piece a log together.
    */
   allows(node: SimNode, after: MemoryDisk): boolean {
     const others = this.#world.nodes.filter((other) => other !== node).map(({ disk }) => disk)
-    return [...this.#logs.values()].every((log) => {
-      if (log.name === METADATA_LOG) return [...others, after].some((disk) => this.missing(log, [disk]).length === 0)
-      const missing = this.missing(log, [...others, after])
+    return [...this.#commits.logs.values()].every((log) => {
+      const { name } = log
+      const disks = [...others, after]
+      if (name === METADATA_LOG && disks.every((disk) => this.missing(log, [disk]).length > 0)) return false
+      const missing = this.missing({ name, records: [...log.records, ...this.#commits.awaitingCommit(name)] }, disks)
       return missing.length === 0 || !missing.some(this.#census.inLog(node.disk, log.name))
     })
   }

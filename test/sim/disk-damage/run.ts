@@ -64,7 +64,7 @@ class DamageRun {
     this.#world = world
     this.#undecidable = new Undecidable(world)
     this.#commits = new CommitChecker(world, this.#undecidable)
-    this.#copies = new CopyChecker(world, this.#commits.logs, this.#undecidable)
+    this.#copies = new CopyChecker(world, this.#commits, this.#undecidable)
     world.checkers.push(this.#commits, this.#copies)
     this.#damage = new Damage(world, this.#copies, this.#commits.logs, this.#undecidable)
     this.#operator = new Operator(world, this.#commits, this.#undecidable)
