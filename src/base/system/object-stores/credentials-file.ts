@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { type Credentials, checkedCredentials, ObjectStoreError } from '../../object-store.ts'
-import { decodeTextFile } from '../../text-file.ts'
+import { markedEncoding } from '../../text-file.ts'
 
 const KEYS = ['aws.access.key.id', 'aws.secret.access.key', 'aws.session.token']
 
@@ -8,7 +8,9 @@ const KEYS = ['aws.access.key.id', 'aws.secret.access.key', 'aws.session.token']
 export async function readCredentials(file: string, profile: string): Promise<Credentials> {
   const values = new Map<string, string>()
   let section = profile
-  const text = decodeTextFile(await readFile(file), 'latin1')
+  const bytes = await readFile(file)
+  // Other programs keep profiles and comments here, whose encoding must not matter.
+  const text = new TextDecoder(markedEncoding(bytes)).decode(bytes)
   for (const line of text.split('\n').map((one) => one.trim())) {
     const at = line.indexOf('=')
     if (line.startsWith('[')) section = line.slice(1, line.indexOf(']')).trim()

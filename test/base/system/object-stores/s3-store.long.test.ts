@@ -150,6 +150,8 @@ t.test('credentials in a file are renewed while the store is open', async (t) =>
   t.equal(await keyInUse(), 'renewed')
   writeFileSync(file, `\ufeff${profile('ours')}`, 'utf16le')
   t.equal(await keyInUse(), 'ours', 'as PowerShell saves it')
+  writeFileSync(file, Buffer.concat([Buffer.from(`\ufeff${profile('ours')}`), Buffer.from('\n# für\n\0', 'latin1')]))
+  t.equal(await keyInUse(), 'ours', 'with stray bytes in other lines')
 })
 
 t.test(
