@@ -79,9 +79,9 @@ export async function consumeInGroup(
       while (!member.mustRejoin && stop.signal === undefined) {
         if (printer.isDone(reader)) return
         const before = positions.map(({ offset }) => offset)
+        const moved = () => positions.filter(({ offset }, index) => offset !== before[index])
         if (positions.length === 0) await client.pause(IDLE_MS)
-        else await printer.print(reader)
-        await commit(positions.filter(({ offset }, index) => offset !== before[index]))
+        else await printer.print(reader).finally(() => commit(moved()))
       }
     }
   } finally {

@@ -65,36 +65,44 @@ export class Printer {
    */
   async print(reader: TopicReader): Promise<void> {
     for (const { position, records, next } of await reader.read(this.#options.exit)) {
-      const unprinted = await this.#write(records, () => position)
+      const isWhole = await this.#write(records, () => position, position)
       if (isOutputClosed()) return
-      position.offset = unprinted ?? next
+      if (isWhole) position.offset = next
     }
     this.#options.onProgress?.(this.#printed)
   }
 
-  /** Returns the offset of the first record that is left out, after --max-messages or once the output has closed. */
+  /**
+   * Returns false if records are left out, after --max-messages or once the output has closed.
+   *
+   * @param position is moved past the printed records, also if a later one cannot be read
+   */
   async #write<One extends DecodedRecord>(
     records: Iterable<One>,
     sourceOf: (record: One) => TopicPartition,
-  ): Promise<number | undefined> {
+    position?: { offset: number },
+  ): Promise<boolean> {
     const { decoder, format } = this.#options
     const output = this.#output
     let count = 0
+    let lastOffset = -1
     try {
       for (const record of records) {
-        if (count >= this.left) return record.offset
+        if (count >= this.left) return false
         const source = sourceOf(record)
         format(decoder ? await decoder.decode(record, source.topic, source.partition) : record, source, output)
         count++
+        lastOffset = record.offset
         if (output.isFull) await output.flush()
       }
-      return undefined
+      return true
     } finally {
       await output.flush()
       if (count > 0 && !isOutputClosed()) {
         this.#idleSinceMs = undefined
         this.#left -= count
         this.#printed += count
+        if (position) position.offset = lastOffset + 1
       }
     }
   }

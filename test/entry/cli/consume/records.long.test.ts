@@ -1,5 +1,12 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import t from 'tap'
+import { crc32c } from '../../../../protocol/checksum.ts'
+import { Codec } from '../../../../protocol/compression/codec.ts'
+import { BatchField } from '../../../../protocol/records/batch.ts'
+import { startBroker } from '../../../../src/entry/library/start-broker.ts'
 import { Program } from '../../../node/broker-process.ts'
+import { intactBatches } from '../../../sim/disk-damage/stored-records.ts'
 import { start } from '../../../tools/controls/setup.ts'
 import { until } from '../../../until.ts'
 import { runCommand } from '../command.ts'
@@ -30,6 +37,11 @@ t.test('consume counts and folds records, not offsets', async (t) => {
       t.equal(await printed('orders', '-e', `--offset=${offset}`, '--read-committed'), committed)
     }
     t.equal(await printed('orders', '--latest'), 'f')
+    t.equal(await printed('orders', '-G', 'two', '--from-beginning', '-n', '2'), 'ab')
+    const admin = kafka.admin()
+    t.teardown(() => admin.disconnect())
+    const [{ partitions }] = await admin.fetchOffsets({ groupId: 'two', topics: ['orders'] })
+    t.equal(partitions[0].offset, '3', 'a group that stops at a count commits the offset after its last record')
   })
 
   t.test('a negative offset gives the last records past the gaps of compaction', async (t) => {
@@ -98,4 +110,21 @@ t.test('consume reads a partition that is added, from its beginning, unless it n
     consumers.map(({ stdout }) => stdout.match(/new/g)),
     [['new'], ['new'], null],
   )
+})
+
+t.test('a group commits what it has printed before a batch that cannot be decoded', async (t) => {
+  const dataDir = t.testdir()
+  const first = await startBroker({ dataDir, topics: { orders: 1 } })
+  for (const value of ['good', 'bad']) await first.produce('orders', [{ value }])
+  await first.stop()
+  const file = join(dataDir, 'orders-0', `${'0'.repeat(20)}.log`)
+  const bytes = readFileSync(file)
+  const [, { start: at, end }] = intactBatches(bytes)
+  bytes[at + BatchField.ATTRIBUTES + 1] |= Codec.GZIP
+  bytes.writeUInt32BE(crc32c(bytes.subarray(at + BatchField.ATTRIBUTES, end)) >>> 0, at + BatchField.CRC)
+  writeFileSync(file, bytes)
+  const { broker } = await start(t, {}, { dataDir })
+  const args = ['consume', 'orders', '-G', 'billing', '--from-beginning', '-e', '-b', broker.bootstrapServers]
+  t.match(await runCommand(args), { code: 1, stdout: /^good\n$/ })
+  t.match(await runCommand(args), { code: 1, stdout: /^$/ })
 })
