@@ -54,7 +54,7 @@ function settingsText(bytes: Buffer): string {
   const utf8 = lines.findIndex((line) => /[\x80-\xff]/.test(line) && !COMMENT.test(line) && isValid(line))
   if (utf8 < 0) return text
   const other = lines.findIndex((line) => !isValid(line))
-  throw new Error(`line ${utf8 + 1} is in UTF-8, but line ${other + 1} is not; save both in one encoding`)
+  throw new Error(`line ${utf8 + 1} looks like UTF-8, but line ${other + 1} does not; save the file as UTF-8`)
 }
 
 function readConfig<T>(path: string, parse: (text: string) => T): T {

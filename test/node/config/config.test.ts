@@ -219,7 +219,7 @@ t.test('a setting in UTF-8 is not read as Latin-1 because of another line', asyn
     writeFileSync(path, Buffer.concat([Buffer.from(latin1, 'latin1'), Buffer.from(utf8)]))
   save('# für Köln\r\n\r\n', 'ssl.key.password=Müller\r\n')
   for (const read of [readPropertiesFile, readNodeConfig, readReferredFile])
-    t.throws(() => read(path), /line 3 is in UTF-8, but line 1 is not; save both in one encoding$/)
+    t.throws(() => read(path), /line 3 looks like UTF-8, but line 1 does not; save the file as UTF-8$/)
   save('broker.rack=Köln\n', '  # für Köln\n')
   t.strictSame(readPropertiesFile(path), { 'broker.rack': 'Köln' }, 'a comment in UTF-8 changes no setting')
   save('', 'broker.rack=Ã¼\n')

@@ -86,7 +86,7 @@ final class Flags {
         for (var index = 0; index < lines.size(); index++) {
             var line = lines.get(index);
             if (line.matches("(?s)(?![ \\t]*[#!]).*\\P{ASCII}.*") && isUtf8(line.getBytes(ISO_8859_1)))
-                throw new IOException("line " + (index + 1) + " is in UTF-8, but another is not; save both in one encoding");
+                throw new IOException("line " + (index + 1) + " looks like UTF-8, but another does not; save the file as UTF-8");
         }
         return text;
     }

@@ -26,7 +26,7 @@ class FlagsTest {
     @Test
     void aFileWhoseSettingsWouldBeMisreadIsRefused() {
         var mixed = assertThrows(IOException.class, () -> Flags.decode(("# " + TEXT + IN_UTF_8).getBytes(ISO_8859_1)));
-        assertTrue(mixed.getMessage().startsWith("line 2 is in UTF-8"));
+        assertTrue(mixed.getMessage().startsWith("line 2 looks like UTF-8"));
         assertThrows(IOException.class, () -> Flags.decode(TEXT.getBytes(UTF_16LE)));
     }
 }
