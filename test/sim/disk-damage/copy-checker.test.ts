@@ -12,7 +12,7 @@ const DIR = '/data/events-0'
 const SEGMENT = `${DIR}/${'0'.repeat(20)}.log`
 const BATCH = buildBatch({ records: [{ timestamp: 1, key: null, value: Buffer.from('committed') }] })
 
-const commitsOf = (log) => ({ logs: new Map([[log.name, log]]), awaitingCommit: () => [] })
+const commitsOf = (log: ReferenceLog) => ({ logs: new Map([[log.name, log]]), awaitingCommit: () => [] })
 
 /** Returns a cluster in which one node has the only copy of a committed batch, behind damage. */
 function lastCopy() {
@@ -59,15 +59,16 @@ t.test('the last copy may be set aside only in an undecidable case, and with a r
 
 t.test('after an undecidable case, the disks say which records compaction may remove', async (t) => {
   const producer = { producerId: 7, producerEpoch: 0 }
-  const value = (baseOffset, isTransactional) =>
+  const value = (baseOffset: number, isTransactional = false) =>
     buildBatch({
       baseOffset,
       ...(isTransactional && { isTransactional, ...producer }),
       records: [{ timestamp: 1, key: Buffer.from('key'), value: Buffer.from(`value ${baseOffset}`) }],
     })
-  const marker = (isCommit) => buildMarker({ baseOffset: 2, isCommit, coordinatorEpoch: 0, timestamp: 1, ...producer })
+  const marker = (isCommit: boolean) =>
+    buildMarker({ baseOffset: 2, isCommit, coordinatorEpoch: 0, timestamp: 1, ...producer })
   /** Returns a check of a disk that has only `left`, although the reference log has stopped after `known`. */
-  const checking = (known, left) => {
+  const checking = (known: Buffer[], left: Buffer[]) => {
     const world = new World(1)
     const { disk } = world.addNode(1, { 'log.dirs': '/data' })
     disk.makeDir('/data/newest-0')
@@ -81,16 +82,16 @@ t.test('after an undecidable case, the disks say which records compaction may re
   const open = [value(0, true), value(1, true)]
   const destroyed = violation('the last intact copy is destroyed')
   t.doesNotThrow(checking([value(0)], [value(1)]), 'a newer value')
-  t.doesNotThrow(checking(open, [open[1], marker(true)]), 'the newer value of a transaction that has committed since')
+  t.doesNotThrow(checking(open, [open[1]!, marker(true)]), 'the newer value of a transaction that has committed since')
   t.doesNotThrow(checking(open, [marker(false)]), 'a transaction that has aborted since')
-  t.throws(checking(open, [open[1]]), destroyed, 'a transaction that is still open')
-  t.throws(checking(open, [open[0], marker(true)]), destroyed, 'the newest value')
+  t.throws(checking(open, [open[1]!]), destroyed, 'a transaction that is still open')
+  t.throws(checking(open, [open[0]!, marker(true)]), destroyed, 'the newest value')
   t.throws(checking([value(0)], [value(1, true), marker(false)]), destroyed, 'a newer value that is aborted')
 })
 
 t.test("a leader's last copy of an uncommitted record may be damaged only if no follower has had it", async (t) => {
   const world = new World(1)
-  const [leader, follower] = [1, 2].map((id) => world.addNode(id, { 'log.dirs': '/data' }))
+  const [leader, follower] = [world.addNode(1, { 'log.dirs': '/data' }), world.addNode(2, { 'log.dirs': '/data' })]
   const undecidable = new Undecidable(world)
   const commits = new CommitChecker(world, undecidable)
   const checker = new CopyChecker(world, commits, undecidable)
@@ -99,9 +100,9 @@ t.test("a leader's last copy of an uncommitted record may be damaged only if no 
   const empty = leader.disk.copy()
   leader.disk.makeDir(DIR)
   leader.disk.replaceFile(SEGMENT, BATCH)
-  world.onWrite(leader, SEGMENT, [BATCH])
+  world.onWrite!(leader, SEGMENT, [BATCH])
   t.ok(checker.allows(leader, empty))
-  world.onWrite(follower, SEGMENT, [BATCH])
+  world.onWrite!(follower, SEGMENT, [BATCH])
   t.notOk(checker.allows(leader, empty), 'the follower has lost it, but its fetch still counts')
   leader.state = 'down'
   t.ok(checker.allows(leader, empty), 'a new process has forgotten that fetch')

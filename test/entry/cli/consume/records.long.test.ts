@@ -40,8 +40,12 @@ t.test('consume counts and folds records, not offsets', async (t) => {
     t.equal(await printed('orders', '-G', 'two', '--from-beginning', '-n', '2'), 'ab')
     const admin = kafka.admin()
     t.teardown(() => admin.disconnect())
-    const [{ partitions }] = await admin.fetchOffsets({ groupId: 'two', topics: ['orders'] })
-    t.equal(partitions[0].offset, '3', 'a group that stops at a count commits the offset after its last record')
+    const [committed] = await admin.fetchOffsets({ groupId: 'two', topics: ['orders'] })
+    t.equal(
+      committed?.partitions[0]?.offset,
+      '3',
+      'a group that stops at a count commits the offset after its last record',
+    )
   })
 
   t.test('a negative offset gives the last records past the gaps of compaction', async (t) => {
@@ -80,13 +84,13 @@ t.test('consume counts and folds records, not offsets', async (t) => {
         'long',
         end,
         '--schema-registry',
-        broker.schemaRegistryUrl,
+        broker.schemaRegistryUrl!,
         '-b',
         broker.bootstrapServers,
       ]
       t.match(await runCommand([...args, '--decode']), { code: 1, stderr: /cannot be decoded/ })
       const consume = new Program({ args: [...args, '--decode'] })
-      consume.child.stdout.destroy()
+      consume.child.stdout!.destroy()
       t.equal((await consume.exited).code, 0, end)
     }
   })
@@ -119,8 +123,8 @@ t.test('a group commits what it has printed before a batch that cannot be decode
   await first.stop()
   const file = join(dataDir, 'orders-0', `${'0'.repeat(20)}.log`)
   const bytes = readFileSync(file)
-  const [, { start: at, end }] = intactBatches(bytes)
-  bytes[at + BatchField.ATTRIBUTES + 1] |= Codec.GZIP
+  const { start: at, end } = [...intactBatches(bytes)][1]!
+  bytes[at + BatchField.ATTRIBUTES + 1]! |= Codec.GZIP
   bytes.writeUInt32BE(crc32c(bytes.subarray(at + BatchField.ATTRIBUTES, end)) >>> 0, at + BatchField.CRC)
   writeFileSync(file, bytes)
   const { broker } = await start(t, {}, { dataDir })
