@@ -1,8 +1,10 @@
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { segmentFile } from '../../../src/log/file-names.ts'
+import type { Log } from '../../../src/log/log.ts'
 import { readNewestTimestampMs } from '../../../src/log/segment/segment-age.ts'
-import { batchOf, DIR, LogWorld, leaveOnlyReserve, NOW_MS } from '../world.ts'
+import { batchOf, DIR, flipBit, LogWorld, leaveOnlyReserve, NOW_MS } from '../world.ts'
 
 const BATCH_BYTES = 128
 const CONFIG = { 'internal.segment.bytes': 5 * BATCH_BYTES, 'index.interval.bytes': 1, 'retention.ms': 1000 }
@@ -65,6 +67,31 @@ t.test('a search by time fails at a batch whose timestamp damage has lowered', a
     w.disk.open(segmentFile(DIR, 0, '.log')).write(offset * BATCH_BYTES + 37, [Buffer.of(0)])
     await t.rejects(w.open({ clean: true }).offsetForTimestamp(ASCENDING[offset]!), { code: ErrorCode.CORRUPT_MESSAGE })
   }
+})
+
+t.test('a search by time is right or fails, whichever byte of a header is damaged', async (t) => {
+  const w = await closedWith(ASCENDING)
+  const open = () => new LogWorld(CONFIG, { disk: w.disk.copy(), clean: true, highWatermark: ASCENDING.length })
+  const wrong: string[] = []
+  for (const offset of [0, 2, 4, 5, 9, 13, 14]) {
+    const searches: Record<string, (log: Log) => Promise<unknown>> = {
+      exact: (log) => log.offsetForTimestamp(ASCENDING[offset]!),
+      earlier: (log) => log.offsetForTimestamp(ASCENDING[offset]! - 1),
+      later: (log) => log.offsetForTimestamp(ASCENDING[offset]! + 1),
+      largest: (log) => log.maxTimestamp(),
+    }
+    const file = segmentFile(DIR, offset - (offset % 5), '.log')
+    for (const [name, search] of Object.entries(searches)) {
+      const right = JSON.stringify(await search(open().log))
+      for (let at = 0; at < 2 * BATCH_OVERHEAD; at++) {
+        const { disk, log } = open()
+        flipBit(disk, file, (offset % 5) * BATCH_BYTES + (at >> 1), at & 1)
+        const found = await search(log).then(JSON.stringify, ({ code }) => code)
+        if (found !== right && found !== ErrorCode.CORRUPT_MESSAGE) wrong.push(`${name} ${offset} ${at >> 1}: ${found}`)
+      }
+    }
+  }
+  t.same(wrong, [])
 })
 
 t.test('a search by time goes on behind a segment whose largest timestamp damage has raised', async (t) => {

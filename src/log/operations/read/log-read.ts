@@ -177,7 +177,13 @@ const SEARCHED_AT_ONCE_BYTES = 4 * 1024 * 1024
  * Searches one segment for the first record whose offset is at least `from` and whose timestamp is at least
  * `timestamp`.
  */
-export function* findByTimestamp(segment: Segment, timestamp: Int64, from: number, isAlone: boolean): Search {
+export function* findByTimestamp(
+  log: LogState,
+  segment: Segment,
+  timestamp: Int64,
+  from: number,
+  isAlone: boolean,
+): Search {
   // Timestamps above 2^53 are bigints, but the time index stores them as doubles, with a rounding error of up to 512
   // ms. Start 2048 ms earlier, so that rounding cannot make the search miss the record.
   const indexed = typeof timestamp === 'number' ? timestamp : Number(timestamp - 2048n)
@@ -198,6 +204,7 @@ export function* findByTimestamp(segment: Segment, timestamp: Int64, from: numbe
       throw new SuspectedDamage(segment.path, passed)
     if (located === undefined) return undefined
     const found = yield* firstRecord(
+      log,
       segment,
       located,
       isAlone,
@@ -209,7 +216,7 @@ export function* findByTimestamp(segment: Segment, timestamp: Int64, from: numbe
 }
 
 /** Finds the first record with the segment's largest timestamp. */
-export function* findMaxTimestamp(segment: Segment, isAlone: boolean): Search {
+export function* findMaxTimestamp(log: LogState, segment: Segment, isAlone: boolean): Search {
   const first = yield* segment.locate(segment.maxTimestamp.offset)
   if (first === undefined) return undefined
   let { exactMaxTimestamp, sizeInBytes } = first.batch
@@ -226,13 +233,14 @@ export function* findMaxTimestamp(segment: Segment, isAlone: boolean): Search {
     })
   }
   const latest = { position, batch: { sizeInBytes } }
-  return yield* firstRecord(segment, latest, isAlone, (record) => timestampOf(record) === exactMaxTimestamp)
+  return yield* firstRecord(log, segment, latest, isAlone, (record) => timestampOf(record) === exactMaxTimestamp)
 }
 
 export const timestampOf = ({ timestamp, largeTimestamp }: RecordView): Int64 =>
   largeTimestamp === undefined ? timestamp : toInt64(largeTimestamp)
 
 function* firstRecord(
+  log: LogState,
   segment: Segment,
   located: { position: number; batch: { sizeInBytes: number } },
   isAlone: boolean,
@@ -240,8 +248,11 @@ function* firstRecord(
 ): Search {
   const { position } = located
   const batch = headerAt(yield { position, length: located.batch.sizeInBytes }, 0)
-  if (batch === undefined || batch.end > batch.buffer.length || !batch.verifyCrc())
-    throw new SuspectedDamage(segment.path, position)
+  const checks = ReadChecks.of(log, segment, position, segment.baseOffset)
+  if (batch === undefined || batch.end > batch.buffer.length) throw checks.suspect(position)
+  checks.header(batch, position)
+  checks.content(batch, position)
+  yield* checks.finish(position + batch.sizeInBytes)
   let found: FoundRecord | undefined
   const steps = walkRecords(batch, (record) => {
     if (!matches(record)) return true

@@ -322,7 +322,9 @@ export class LogReader {
     // last write, or may be rounded, if it is above 2^53.
     for (const segment of segments.slice(first)) {
       if (!isIndexed(segment) && !(await isStored(segment))) continue
-      const found = await this.#search(segment, (isAlone) => findByTimestamp(segment, timestamp, from, isAlone))
+      const found = await this.#search(segment, (isAlone) =>
+        findByTimestamp(this.#log, segment, timestamp, from, isAlone),
+      )
       if (found !== undefined) return found
     }
     return undefined
@@ -353,7 +355,9 @@ export class LogReader {
     const candidates = all.filter((segment) => segment.maxTimestamp.timestamp === largest)
     let latest: FoundRecord | undefined
     for (const segment of Number.isSafeInteger(largest) ? candidates.slice(0, 1) : candidates) {
-      const found = await this.#search(segment, (isAlone) => findMaxTimestamp(segment, isAlone))
+      const { offset } = segment.maxTimestamp
+      const found = await this.#search(segment, (isAlone) => findMaxTimestamp(this.#log, segment, isAlone))
+      this.#ensureIntact(offset)
       if (found !== undefined && found.timestamp > (latest?.timestamp ?? -1)) latest = found
     }
     return candidates.some((segment) => segment.hasChangedSince(mark)) ? this.maxTimestamp() : latest
