@@ -300,10 +300,11 @@ export class LogReader {
     this.#log.ensureOnline()
     const from = this.#log.logStartOffset
     const segments = this.#log.segments.from(from).filter(({ writtenBytes }) => writtenBytes > 0)
+    const mark = takeMark()
     const found = await this.#firstIn(segments, timestamp, from)
-    // A segment that compaction or a repair has replaced meanwhile was passed over.
+    // A segment that was truncated or replaced meanwhile may have been passed over.
     const isOutdated = segments.some(
-      ({ isRemoved, baseOffset }) => isRemoved && baseOffset <= (found?.offset ?? baseOffset),
+      (one) => one.hasChangedSince(mark) && one.baseOffset <= (found?.offset ?? one.baseOffset),
     )
     return isOutdated ? this.#firstFrom(timestamp) : found
   }
