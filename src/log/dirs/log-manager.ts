@@ -542,8 +542,10 @@ export class LogManager {
     await this.checkpoints.write('recoveryPoint')
     await this.checkpoints.write('logStart')
     await this.checkpoints.write('highWatermark')
-    // Without our checksum, that file would keep the lists of gaps in doubt, which are up to date now.
-    if (this.#dirs.online.some((dir) => dir.wasFromOthers('compaction')))
+    // A start compares this file with the lists of gaps, which are up to date now. It must have our checksum, and the
+    // offset that closing has given a half-compacted log.
+    const hasCompacted = [...this.#table.every()].some(({ compactedTo }) => compactedTo !== undefined)
+    if (hasCompacted || this.#dirs.online.some((dir) => dir.wasFromOthers('compaction')))
       await this.checkpoints.writeIfRoom('compaction')
     await this.topicIds.save()
     for (const dir of this.#dirs.online) this.#guardDir(dir.path, () => dir.writeCleanShutdownMarker(brokerEpoch))

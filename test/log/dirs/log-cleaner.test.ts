@@ -264,3 +264,20 @@ t.test('a disk error during retention takes the log offline, and does not end th
   await w.logs.cleaner.removeOldSegments()
   t.equal(log.failure?.code, 'EIO')
 })
+
+t.test('a stop during a compaction leaves the same offset in the checkpoint and in the list of gaps', async (t) => {
+  const w = await World.start()
+  const log = w.create('a', { ...COMPACT, 'internal.segment.bytes': 400, 'min.cleanable.dirty.ratio': 0 })
+  for (const keys of ['abcd', 'efgh']) w.fill(log, keys)
+  await w.time.run(BACKOFF_MS)
+  w.fill(log, 'adeh')
+  const { sizeBytes } = log
+  let stopped: Promise<void> | undefined
+  w.disk.observer = () => {
+    if (log.sizeBytes < sizeBytes) stopped ??= Promise.resolve().then(() => w.logs.shutdown())
+  }
+  await w.time.run(BACKOFF_MS)
+  await stopped
+  t.match(w.disk.readFile('/data/a-0/segment-gap-checkpoint').toString(), /^7 7$/m)
+  t.match(w.disk.readFile('/data/cleaner-offset-checkpoint').toString(), /^a 0 7$/m)
+})
