@@ -433,6 +433,8 @@ export class Partition {
     const isUnchanged = () => this.#log === log && this.#leaderEpoch === leaderEpoch && this.#state === state
     return log.truncate(target, {
       ...options,
+      // The controller may elect this replica without a look at its log, which must have all committed offsets.
+      keepsDamage: this.isInSync || this.#elr.includes(this.#context.brokerId),
       isWanted: () => isUnchanged() && options.isWanted?.() !== false,
       afterCut: () => this.#afterCut(target, options),
     })

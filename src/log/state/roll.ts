@@ -128,6 +128,22 @@ export class Roller {
     })
   }
 
+  /** Lets the log end at `end`, and counts the offsets up to there as damaged. */
+  rollPastHole(end: number): void {
+    const log = this.#log
+    const { active } = log.segments
+    const start = log.logEndOffset
+    // The missing records may have ended transactions.
+    log.producers.isPartial = true
+    log.damage.prove({ from: start, to: end })
+    // Without the list, a start would take the new segment for a roll that a power failure has torn.
+    active.damage.set([...active.damage.stretches, { from: active.sizeBytes, to: active.sizeBytes, start, end }])
+    log.damageChanged()
+    this.roll(end, { skipped: 'lost' })
+    log.logEndOffset = end
+    log.writtenEndOffset = end
+  }
+
   takeSnapshot(): void {
     const { producers } = this.#log
     if (producers.producers.size <= MAX_PRODUCERS_AT_ONCE) producers.takeSnapshot()

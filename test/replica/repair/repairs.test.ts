@@ -9,6 +9,7 @@ import type { Log } from '../../../src/log/log.ts'
 import { acceptLoss } from '../../../src/log/operations/repair/accept-loss.ts'
 import { AcceptedLoss } from '../../../src/log/state/damage/accepted-loss.ts'
 import { RESOURCE } from '../../../src/metadata/image.ts'
+import { holesOf } from '../../log/world.ts'
 import { type Cluster, clusterWithTopic, ROUNDS_MS } from '../cluster.ts'
 
 /** Returns a cluster whose partition has six batches of one record, none of them in memory. */
@@ -356,4 +357,30 @@ t.test('the repair of a compacted log makes a move to another directory copy fro
   await c.read(node, 0)
   await c.run(10_000)
   t.same([keysOn(1), restarts], ['a,b,c', [0]])
+})
+
+t.test('a replica that may be elected keeps its damaged offsets when it truncates just behind them', async (t) => {
+  for (const [isr, end] of [
+    [[1, 2, 3], 6],
+    [[2, 3], 4],
+  ] as const) {
+    const c = await filled()
+    for (const id of [2, 3]) await c.node(id).stop()
+    zero(c, 1, 4, 6)
+    void c.append(['g'])
+    await c.run(ROUNDS_MS)
+    c.node(1).logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+    await c.start(2)
+    c.change({ leader: 2, isr: [...isr] })
+    zero(c, 2, 4, 6)
+    await c.run(ROUNDS_MS)
+    t.equal(c.node(1).partition().log.logEndOffset, end, 'the new leader cannot send those offsets either')
+    c.node(1).kill()
+    await c.start(1)
+    await c.run(ROUNDS_MS)
+    t.equal(c.node(1).partition().log.logEndOffset, end, 'also after a restart')
+    await c.start(3)
+    await c.run(20_000)
+    t.same([c.bytes(1).equals(c.bytes(3)), holesOf(c.node(1).partition().log)], [true, []])
+  }
 })

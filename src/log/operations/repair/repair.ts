@@ -107,19 +107,9 @@ export class Repair {
   keepLostEnd(): void {
     const { log, roller } = this.#parts
     const { losses } = log.damage
-    const [start, end] = [log.logEndOffset, Math.max(losses.former?.end ?? 0, losses.damagedEnd)]
+    const end = Math.max(losses.former?.end ?? 0, losses.damagedEnd)
     losses.damagedEnd = 0
-    if (end <= start) return
-    const { active } = log.segments
-    // The lost records may have ended transactions.
-    log.producers.isPartial = true
-    log.damage.prove({ from: start, to: end })
-    // Without the list, a start would take the new segment for a roll that a power failure has torn.
-    active.damage.set([...active.damage.stretches, { from: active.sizeBytes, to: active.sizeBytes, start, end }])
-    log.damageChanged()
-    log.guard(() => roller.roll(end, { skipped: 'lost' }))
-    log.logEndOffset = end
-    log.writtenEndOffset = end
+    if (end > log.logEndOffset) log.guard(() => roller.rollPastHole(end))
   }
 
   /** Returns the producers that had an open transaction at `offset`, as they were then. */

@@ -31,6 +31,8 @@ interface Prepared {
   /** The file that replaces the segment's. */
   readonly copy: string | undefined
   readonly aside: SetAsideWriter | undefined
+  /** If the cut removes damage before its target, the offsets up to this one stay as a hole. */
+  readonly holeEnd: number
 }
 
 /**
@@ -57,9 +59,10 @@ export class LogTruncator {
   }
 
   /** Cuts `last`, and removes the segments after it. */
-  cut(last: Segment, cut: SegmentCut, { producers, copy, aside }: Prepared): void {
+  cut(last: Segment, cut: SegmentCut, { producers, copy, aside, holeEnd }: Prepared): void {
     const log = this.#log
     const { segments, environment } = log
+    const epochs = log.epochs.entries
     assert(log.queue.isEmpty, `${log.dir} has taken records since its cut was planned`)
     this.#beginCut()
     log.tail.clear()
@@ -83,6 +86,13 @@ export class LogTruncator {
     // Nor must a list that lacks the gaps between the removed records.
     if (log.gaps.isUnsaved) last.syncCut()
     this.#roller.takeSnapshot()
+    if (holeEnd <= cut.endOffset) return
+    last.syncCut()
+    for (const { epoch, startOffset } of epochs)
+      if (cut.endOffset <= startOffset && startOffset < holeEnd) log.epochs.assign(epoch, startOffset)
+    // No batch can tell a start these epochs.
+    log.epochs.saveNow(holeEnd)
+    this.#roller.rollPastHole(holeEnd)
   }
 
   #beginCut(): void {

@@ -6,7 +6,7 @@ import type { Segment, SegmentCut } from '../../segment/segment.ts'
 export function* planCut(segment: Segment, wanted: number): Reading<SegmentCut> {
   const { baseOffset, offsetIndex, timeIndex } = segment
   const batchPosition = (yield* segment.locate(wanted))?.position ?? segment.sizeBytes
-  // A log never ends in damage. Replication fetches those offsets again.
+  // The active segment never ends in damage.
   const last = segment.damage.stretches.find(({ to }) => to === batchPosition)
   const position = last?.from ?? batchPosition
   const offset = Math.min(wanted, last?.start ?? wanted)

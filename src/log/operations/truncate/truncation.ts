@@ -9,6 +9,7 @@ import type { Segment, SegmentCut } from '../../segment/segment.ts'
 import type { SetAsideReason } from '../../shared/set-aside.ts'
 import type { SetAsideWriter } from '../../shared/set-aside-writer.ts'
 import { fits } from '../../shared/space/volumes.ts'
+import { isDoubtful } from '../../state/damage/log-damage.ts'
 import type { LogState } from '../../state/log-state.ts'
 import type { ProducerState } from '../../state/producers/producer-state.ts'
 import { replayProducers, scratchProducers } from '../../state/replay.ts'
@@ -32,6 +33,11 @@ export type TruncationTarget =
 export interface TruncationOptions {
   /** Sets the records aside. */
   readonly keepAs?: SetAsideReason | undefined
+  /**
+   * Damaged offsets just before the target stay as a hole that awaits its repair. Otherwise the log ends before them,
+   * and they are fetched again.
+   */
+  readonly keepsDamage?: boolean
   /** The truncation is given up as soon as this returns false. */
   isWanted?(): boolean
   /** Called if the disk had no room for the copy that is set aside. The cut follows, unless it is no longer wanted. */
@@ -194,12 +200,19 @@ export class LogTruncation {
       if (cut.position < sizeBytes && !segment.isSynced) yield* this.#sync(segment, () => segment.flush(false))
       const isSent = cut.position < sizeBytes && segment.hasSentFrom(cut.position)
       const copy = isSent ? yield* this.#copyStart(segment, cut.position) : undefined
-      this.#commit(() => truncator.cut(segment, cut, { producers, copy, aside: this.#aside }))
+      const holeEnd = this.#holeEnd(segment, cut, offset)
+      this.#commit(() => truncator.cut(segment, cut, { producers, copy, aside: this.#aside, holeEnd }))
     } finally {
       this.#rewindsTo = Number.POSITIVE_INFINITY
       replayed.release()
     }
     yield* this.#syncCut()
+  }
+
+  #holeEnd(segment: Segment, cut: SegmentCut, offset: number): number {
+    const removed = segment.damage.stretches.find(({ from, start }) => from >= cut.position && start < offset)
+    const range = removed && this.#log.damage.at(Math.min(removed.end, offset) - 1)
+    return this.#options.keepsDamage && range && !isDoubtful(range) ? Math.min(range.end, offset) : 0
   }
 
   *#syncCut(): DiskWork {
