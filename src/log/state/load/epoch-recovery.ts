@@ -2,6 +2,7 @@ import type { EpochEntry } from '../../../../protocol/checkpoint/leader-epoch-ch
 import { type BatchView, NO_LEADER_EPOCH } from '../../../../protocol/records/batch.ts'
 import { type FilesReading, inFile, runFilesSync } from '../../files/disk-reader.ts'
 import { MAX_RELATIVE_OFFSET } from '../../segment/indexes/offset-index.ts'
+import { scanSegment } from '../../segment/scan-segment.ts'
 import type { Segment } from '../../segment/segment.ts'
 import type { Segments } from '../../segment/segments.ts'
 import type { LogParts } from '../damage/check-segment.ts'
@@ -101,21 +102,30 @@ export function* readEpochs({ segments, truncated }: LogParts): FilesReading<Epo
     if (batch.magic >= 2 && batch.partitionLeaderEpoch > (entries.at(-1)?.epoch ?? NO_LEADER_EPOCH))
       entries.push({ epoch: batch.partitionLeaderEpoch, startOffset: baseOffset })
   }
-  const filled: { segment: Segment; epoch: number }[] = []
-  for (const segment of [...segments.all]) {
+  const filled: { segment: Segment; epoch: number | undefined }[] = []
+  for (const segment of segments.all.filter(({ writtenBytes }) => writtenBytes > 0)) {
     const first = yield* inFile(
       segment.path,
       segment.find(0, () => true),
     )
-    if (first !== undefined) filled.push({ segment, epoch: first.batch.partitionLeaderEpoch })
+    filled.push({ segment, epoch: first?.batch.partitionLeaderEpoch })
   }
   for (const [index, { segment, epoch }] of filled.entries()) {
-    const hasOneEpoch = filled[index + 1]?.epoch === epoch
-    const search = segment.find(0, (batch) => {
+    const hasOneEpoch = epoch !== undefined && filled[index + 1]?.epoch === epoch
+    let reached = 0
+    const search = segment.find(0, (batch, position) => {
       note(batch, segment)
+      reached = position + batch.sizeInBytes
       return hasOneEpoch
     })
     yield* inFile(segment.path, search)
+    const { writtenBytes: sizeBytes, baseOffset } = segment
+    if (hasOneEpoch || reached >= sizeBytes) continue
+    // The headers end at damage. An epoch that is listed too late would make a scan change the epoch of an intact batch.
+    const rest = scanSegment({ sizeBytes, baseOffset, endOffset: segments.next(segment)?.baseOffset }, (batch, at) => {
+      if (at >= reached) note(batch, segment)
+    })
+    yield* inFile(segment.path, rest)
   }
   return entries
 }

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { batch, DIR, LogWorld, NOW_MS } from '../../world.ts'
+import { batch, batchOf, DIR, LogWorld, NOW_MS } from '../../world.ts'
 
 const SMALL = { 'internal.segment.bytes': 1500 }
 const FILE = `${DIR}/leader-epoch-checkpoint`
@@ -110,4 +110,17 @@ t.test('a log whose records were all deleted lacks no leader epoch at its next s
     world.open({ clean: true, logStartOffset: end, recoveryPoint: end })
   }
   t.strictSame(warnings(), [])
+})
+
+t.test('an epoch that begins behind a damaged header is restored at its place', async (t) => {
+  for (const damaged of [0, 2]) {
+    const w = new LogWorld({ 'internal.segment.bytes': 5 * 200 })
+    for (const leaderEpoch of [0, 0, 0, 0, 1, 1, 1])
+      w.log.appendAsLeader(batchOf(200), { leaderEpoch, origin: 'client', nowMs: NOW_MS })
+    await w.log.close()
+    w.disk.open(`${DIR}/${'0'.repeat(20)}.log`).write(damaged * 200, [Buffer.alloc(200)])
+    w.disk.lose(FILE)
+    const log = w.open({ clean: true })
+    t.same([log.epochOf(3), log.epochOf(4)], [0, 1])
+  }
 })
