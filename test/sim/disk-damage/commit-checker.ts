@@ -39,10 +39,10 @@ export class CommitChecker implements Checker {
     return this.logs.get(name)!
   }
 
-  /** Returns the records that a running node may commit without reading them again, since a follower has had them. */
+  /** Returns the records that a leader may commit without reading them again, since two nodes have written them. */
   awaitingCommit(name: string): StoredRecord[] {
-    return [...this.#pending]
-      .flatMap(([node, pending]) => (node.state === 'down' ? [] : (pending.get(name) ?? [])))
+    return [...this.#pending.values()]
+      .flatMap((pending) => pending.get(name) ?? [])
       .filter((record) => this.#replicated.has(record))
   }
 

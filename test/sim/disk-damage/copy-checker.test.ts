@@ -84,6 +84,8 @@ t.test('after an undecidable case, the disks say which records compaction may re
   t.doesNotThrow(checking([value(0)], [value(1)]), 'a newer value')
   t.doesNotThrow(checking(open, [open[1]!, marker(true)]), 'the newer value of a transaction that has committed since')
   t.doesNotThrow(checking(open, [marker(false)]), 'a transaction that has aborted since')
+  const other = buildBatch({ baseOffset: 1, records: [{ timestamp: 1, key: Buffer.from('other'), value: null }] })
+  t.doesNotThrow(checking([value(0), other], [value(1)]), 'a newer value in another history')
   t.throws(checking(open, [open[1]!]), destroyed, 'a transaction that is still open')
   t.throws(checking(open, [open[0]!, marker(true)]), destroyed, 'the newest value')
   t.throws(checking([value(0)], [value(1, true), marker(false)]), destroyed, 'a newer value that is aborted')
@@ -96,7 +98,6 @@ t.test("a leader's last copy of an uncommitted record may be damaged only if no 
   const commits = new CommitChecker(world, undecidable)
   const checker = new CopyChecker(world, commits, undecidable)
   commits.logOf('events-0')
-  leader.state = 'up'
   const empty = leader.disk.copy()
   leader.disk.makeDir(DIR)
   leader.disk.replaceFile(SEGMENT, BATCH)
@@ -104,6 +105,4 @@ t.test("a leader's last copy of an uncommitted record may be damaged only if no 
   t.ok(checker.allows(leader, empty))
   world.onWrite!(follower, SEGMENT, [BATCH])
   t.notOk(checker.allows(leader, empty), 'the follower has lost it, but its fetch still counts')
-  leader.state = 'down'
-  t.ok(checker.allows(leader, empty), 'a new process has forgotten that fetch')
 })

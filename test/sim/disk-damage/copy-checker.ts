@@ -78,15 +78,18 @@ export class CopyChecker implements Checker {
 
   /**
    * After an undecidable case the reference log stops growing. Only the disks then know the newer values of a key, and
-   * how the open transactions have ended, so each disk continues a copy of it.
+   * how the open transactions have ended, so each disk continues a copy of it from where the two differ.
    */
   #continued(log: ReferenceLog): ReferenceLog[] {
     if (!log.isCompacted || !this.#undecidable.hasHappened) return []
     return this.#world.nodes.map(({ disk }) => {
       const segments = disk.paths().filter((path) => logOfSegment(path) === log.name)
       const stored = segments.flatMap((path) => recordsIn(disk.peek(path))).sort((one, two) => one.offset - two.offset)
+      const own = stored.filter(({ offset, id }) => log.at(offset)?.id !== id)
+      const fork = own[0]?.offset ?? log.end
       const copy = new ReferenceLog(log.name)
-      for (const record of [...log.records, ...stored]) if (record.offset >= copy.end) copy.add(record)
+      for (const record of [...log.records.filter(({ offset }) => offset < fork), ...own])
+        if (record.offset >= copy.end) copy.add(record)
       return copy
     })
   }
@@ -97,7 +100,7 @@ export class CopyChecker implements Checker {
     const gone = this.missing(
       log,
       nodes.map(({ disk }) => disk),
-    ).filter((record) => logs.every((one) => one.isNeeded(record)))
+    ).filter((record) => logs.every((one) => one.at(record.offset) !== record || one.isNeeded(record)))
     if (gone.length === 0) return
     const holds = nodes.map(({ disk }) => this.#census.anywhere(disk, log.name))
     for (const record of gone) {

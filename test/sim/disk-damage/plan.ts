@@ -30,8 +30,6 @@ export const QUICK_FLAGS = {
   'broker.session.timeout.ms': '1500',
   'broker.heartbeat.interval.ms': '400',
   'replica.fetch.backoff.ms': '200',
-  // With less, no follower could copy from the slowest disk of the incidents, and so none could take over from it.
-  'replica.socket.timeout.ms': '8000',
   'replica.high.watermark.checkpoint.interval.ms': '1500',
   'controller.quorum.election.timeout.ms': '300',
   'controller.quorum.election.backoff.max.ms': '300',

@@ -85,9 +85,11 @@ export async function waitUntil(
   holds: () => boolean,
   nodes: readonly SimNode[] = world.nodes,
 ): Promise<void> {
-  const limitMs = world.time.monotonicMs() + WITHIN_MS
+  // A slow leader that is alone in the ISR must first serve its followers, whose limit for a Fetch grows step by step.
+  const withinMs = WITHIN_MS + 20 * Math.max(...nodes.map(({ diskDelayMs }) => diskDelayMs))
+  const limitMs = world.time.monotonicMs() + withinMs
   while (!hasEnded(nodes) && !holds()) {
-    must(world.time.monotonicMs() < limitMs, 'no progress', () => `not within ${WITHIN_MS} ms: ${what}`)
+    must(world.time.monotonicMs() < limitMs, 'no progress', () => `not within ${withinMs} ms: ${what}`)
     await world.sleep(50)
   }
 }
