@@ -159,7 +159,9 @@ export class Producer {
         this.#afterAcknowledged = Math.max(this.#afterAcknowledged, batch.sequence + batch.values.length)
     }
     this.#pending = batches.filter((batch, index) => {
-      const isDone = outcomes[index] === ErrorCode.NONE
+      // The Java client lets a batch expire that later ones have overtaken. `verify` demands that its loss was accepted.
+      const expires = this.#outOfOrder.has(batch.values[0]!) && batch.sequence < this.#afterAcknowledged
+      const isDone = outcomes[index] === ErrorCode.NONE || (expires && !needsEpoch)
       return !isDone && (this.options.idempotent || batch.tries < MAX_TRIES)
     })
     if (needsEpoch) this.#bumpEpoch()
