@@ -2,7 +2,6 @@
 import type { DecodedRecord } from '../../../protocol/records/record.ts'
 import { MIB } from '../../base/byte-size.ts'
 import { withCommas } from '../../base/words.ts'
-import type { TopicPartition } from '../client/topic-partitions.ts'
 import { mergedByTime } from './merged.ts'
 
 export interface LatestLimits {
@@ -20,9 +19,14 @@ const HEADER_BYTES = 64
 /** The live keys exceed a limit. The message names the limit, and the caller adds what to do. */
 export class TooManyKeysError extends RangeError {}
 
+interface Source {
+  readonly topic: string
+  readonly partition: number
+}
+
 type LogRecord = DecodedRecord & { readonly hasAppendTime?: true }
 
-export interface LatestRecord extends TopicPartition {
+export interface LatestRecord extends Source {
   readonly record: LogRecord
 }
 
@@ -80,7 +84,7 @@ export class LatestRecords {
    *
    * @throws TooManyKeysError as soon as the live keys exceed a limit
    */
-  add({ topic, partition }: TopicPartition, records: Iterable<LogRecord>): void {
+  add({ topic, partition }: Source, records: Iterable<LogRecord>): void {
     const tables = this.#topics.get(topic) ?? new Map<number, Table>()
     const table = tables.get(partition) ?? new Map<string, Entry>()
     this.#topics.set(topic, tables.set(partition, table))
@@ -161,7 +165,7 @@ export class LatestRecords {
   }
 
   /** Returns whether a record is still the newest of its key. */
-  holds({ topic, partition }: TopicPartition, offset: number, key: Uint8Array): boolean {
+  holds({ topic, partition }: Source, offset: number, key: Uint8Array): boolean {
     return this.#topics.get(topic)?.get(partition)?.get(Buffer.from(key).toString('latin1'))?.offset === offset
   }
 
