@@ -122,8 +122,10 @@ export function* readEpochs({ segments, truncated }: LogParts): FilesReading<Epo
     const { writtenBytes: sizeBytes, baseOffset } = segment
     if (hasOneEpoch || reached >= sizeBytes) continue
     // The headers end at damage. An epoch that is listed too late would make a scan change the epoch of an intact batch.
-    const rest = scanSegment({ sizeBytes, baseOffset, endOffset: segments.next(segment)?.baseOffset }, (batch, at) => {
-      if (at >= reached) note(batch, segment)
+    const bounds = { sizeBytes, baseOffset, endOffset: segments.next(segment)?.baseOffset }
+    const rest = scanSegment(bounds, (batch, position, following) => {
+      const highest = following?.partitionLeaderEpoch ?? filled[index + 1]?.epoch ?? Number.POSITIVE_INFINITY
+      if (position >= reached && batch.partitionLeaderEpoch <= highest) note(batch, segment)
     })
     yield* inFile(segment.path, rest)
   }

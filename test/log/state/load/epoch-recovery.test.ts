@@ -1,4 +1,5 @@
 import t from 'tap'
+import { BatchField } from '../../../../protocol/records/batch.ts'
 import { batch, batchOf, DIR, LogWorld, NOW_MS } from '../../world.ts'
 
 const SMALL = { 'internal.segment.bytes': 1500 }
@@ -119,8 +120,9 @@ t.test('an epoch that begins behind a damaged header is restored at its place', 
       w.log.appendAsLeader(batchOf(200), { leaderEpoch, origin: 'client', nowMs: NOW_MS })
     await w.log.close()
     w.disk.open(`${DIR}/${'0'.repeat(20)}.log`).write(damaged * 200, [Buffer.alloc(200)])
+    w.disk.open(`${DIR}/${'0'.repeat(20)}.log`).write(3 * 200 + BatchField.PARTITION_LEADER_EPOCH + 2, [Buffer.of(1)])
     w.disk.lose(FILE)
     const log = w.open({ clean: true })
-    t.same([log.epochOf(3), log.epochOf(4)], [0, 1])
+    t.same([log.epochOf(3), log.epochOf(4)], [0, 1], 'also behind a batch with a flipped epoch')
   }
 })
