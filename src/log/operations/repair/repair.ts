@@ -8,7 +8,6 @@ import { reads } from '../../files/disk-work.ts'
 import type { Stretch } from '../../segment/scan-segment.ts'
 import type { Segment } from '../../segment/segment.ts'
 import { SuspectedDamage } from '../../segment/suspected-damage.ts'
-import { fits } from '../../shared/space/volumes.ts'
 import type { AbortChecks } from '../../state/damage/abort-checks.ts'
 import type { CopySource } from '../../state/damage/copies.ts'
 import { type DamagedRange, unreadable } from '../../state/damage/log-damage.ts'
@@ -19,6 +18,7 @@ import type { LogReader } from '../read/log-reader.ts'
 import type { ScrubPace } from '../scrub/pace.ts'
 import { type Flaw, SegmentScrub } from '../scrub/segment-scrub.ts'
 import type { Retention } from '../truncate/retention.ts'
+import { hasRoomToRepair } from './room.ts'
 import { type RepairParts, SegmentRepair } from './segment-repair.ts'
 
 interface Parts extends RepairParts {
@@ -224,12 +224,10 @@ export class Repair {
     if (!log.isClosed) log.damageChanged()
   }
 
-  /** A repair that filled the disk would make the appends of healthy logs fail. Replaced files stay for a while. */
   #ensureRoom(segments: readonly Segment[]): void {
-    const { environment, dir } = this.#parts.log
-    const neededBytes = Math.ceil(1.25 * segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0))
-    if (!fits(environment, dir, 'replica', neededBytes))
-      throw new DiskError('ENOSPC', `the disk of ${dir} has too little free space to write the segments anew`)
+    const { log } = this.#parts
+    if (!hasRoomToRepair(log, segments))
+      throw new DiskError('ENOSPC', `the disk of ${log.dir} has too little free space to write the segments anew`)
   }
 
   /**

@@ -13,8 +13,10 @@ import { isDoubtful } from '../../state/damage/log-damage.ts'
 import type { LogState } from '../../state/log-state.ts'
 import type { ProducerState } from '../../state/producers/producer-state.ts'
 import { replayProducers, scratchProducers } from '../../state/replay.ts'
+import { isCompacted } from '../../topic-config.ts'
 import type { RemoteHistory } from '../remote/remote-part.ts'
 import type { Examiner } from '../repair/examiner.ts'
+import { hasRoomToRepair } from '../repair/room.ts'
 import type { LogTruncator } from './log-truncator.ts'
 import { planCut } from './plan-cut.ts'
 
@@ -34,8 +36,8 @@ export interface TruncationOptions {
   /** Sets the records aside. */
   readonly keepAs?: SetAsideReason | undefined
   /**
-   * Damaged offsets just before the target stay as a hole that awaits its repair. Otherwise the log ends before them,
-   * and they are fetched again.
+   * Damaged offsets just before the target stay as a hole, if the disk has room for its repair. Otherwise the log ends
+   * before them, and they are fetched again.
    */
   readonly keepsDamage?: boolean
   /** The truncation is given up as soon as this returns false. */
@@ -212,7 +214,9 @@ export class LogTruncation {
   #holeEnd(segment: Segment, cut: SegmentCut, offset: number): number {
     const removed = segment.damage.stretches.find(({ from, start }) => from >= cut.position && start < offset)
     const range = removed && this.#log.damage.at(Math.min(removed.end, offset) - 1)
-    return this.#options.keepsDamage && range && !isDoubtful(range) ? Math.min(range.end, offset) : 0
+    if (!this.#options.keepsDamage || range === undefined || isDoubtful(range)) return 0
+    const rewritten = isCompacted(this.#log.config) ? this.#log.segments.all : [segment]
+    return hasRoomToRepair(this.#log, rewritten) ? Math.min(range.end, offset) : 0
   }
 
   *#syncCut(): DiskWork {

@@ -10,6 +10,7 @@ import {
   cutAtOnce,
   failOn,
   flipBit,
+  holesOf,
   LogWorld,
   leaveOnlyReserve,
   NOW_MS,
@@ -184,4 +185,18 @@ t.test('a file that is being sent is cut in place if a copy would need the reser
   leaveOnlyReserve(w)
   failOn(w.disk, 'write', /6\.log\./, 'EACCES')
   t.same([await w.log.truncate({ kind: 'cut', to: 7 }), offsetsIn(w.log, 6)], [true, [6]])
+})
+
+t.test('damage just before a cut stays as a hole only if the disk has room for its repair', async (t) => {
+  for (const [hasRoom, end, holes] of [
+    [true, 8, [{ from: 7, to: 8 }]],
+    [false, 7, []],
+  ] as const) {
+    const w = await threeSegments()
+    flipBit(w.disk, w.log.segments[2]!.path, 300)
+    await t.rejects(async () => w.log.read({ offset: 7, maxBytes: 200, upTo: 9, minOneBatch: true }))
+    if (!hasRoom) leaveOnlyReserve(w)
+    await w.log.truncate({ kind: 'cut', to: 8 }, { keepsDamage: true })
+    t.same([w.log.logEndOffset, holesOf(w.log)], [end, holes])
+  }
 })
