@@ -47,7 +47,8 @@ export function compressZstd(data: Buffer, level: number): Buffer {
   const { zstdCompressSync } = zlib as ZlibZstd
   if (zstdCompressSync === undefined) return compressZstdWasm(data, level)
   const compressPublicly = (input: Buffer) => zstdCompressSync(input, { params: { [PARAMETER_LEVEL]: level } })
-  if (data.length > MAX_KEPT_BYTES || level > MAX_KEPT_LEVEL) return compressPublicly(data)
+  // In Node 26, a stream that has ended a frame writes none for empty input.
+  if (data.length === 0 || data.length > MAX_KEPT_BYTES || level > MAX_KEPT_LEVEL) return compressPublicly(data)
   canKeep ??= givesSameFrames(level, compressPublicly)
   return (canKeep && compressWithKept(data, level)) || compressPublicly(data)
 }
