@@ -1,6 +1,6 @@
 # docker build -t odradek . && docker run -p 9092:9092 odradek
 # The image takes the place of the Kafka images of Apache, Confluent, Bitnami and wurstmeister: see docs/docker.md.
-FROM node:24-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /src
 COPY package.json package-lock.json ./
 COPY scripts scripts
@@ -11,7 +11,7 @@ COPY src src
 # The second command stores bytecode that spares each tool the parsing of all commands.
 RUN node scripts/build.js --no-types && node bin/odradek.js --version
 
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 # Health checks in compose files call these programs.
 RUN apt-get update && apt-get install -y --no-install-recommends curl netcat-openbsd procps wget && rm -rf /var/lib/apt/lists/*
 WORKDIR /opt/odradek

@@ -140,7 +140,7 @@ async function againstCommit(settings: Settings, commit: string): Promise<object
  */
 async function search(call: Call, name: SearchName, endMs = Number.POSITIVE_INFINITY): Promise<void> {
   const [topic, criteria] = SEARCHES[name]
-  for (let cursor: string | null | undefined; cursor !== null && performance.now() < endMs; ) {
+  for (let cursor: string | null | undefined; cursor !== null && performance.now() < endMs;) {
     const found: Found = await call<Found>(`topics/${topic}/search`, { ...criteria, cursor })
     // `undecoded` may be missing, because the broker may be an older build that does not report undecoded records.
     if (found.problems.length > 0 || found.undecoded?.count > 0) throw new Error(`${name}: ${JSON.stringify(found)}`)
@@ -193,7 +193,7 @@ async function keepOpen(routes: readonly string[], load: (route: string) => Prom
   const page = new AbortController()
   const { signal } = page
   const poll = async (route: string) => {
-    for (let lastTookMs = 0; !signal.aborted; ) {
+    for (let lastTookMs = 0; !signal.aborted;) {
       const tookMs = await timeOf(() => load(route))
       // The rejection is ignored, because it only means that the simulated page was closed during the pause.
       await sleep(restMs(tookMs, lastTookMs), undefined, { signal }).catch(() => {})
@@ -310,7 +310,7 @@ async function fillWithGroups(address: string): Promise<void> {
   const topics = names.map((name) => ({ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }))
   await connection.call(API_KEY.CREATE_TOPICS, 4, { topics, timeoutMs: 60_000, validateOnly: false })
   await connection.call(API_KEY.FIND_COORDINATOR, 0, { key: 'group-0' })
-  for (let at = 0; at < TOPICS; ) {
+  for (let at = 0; at < TOPICS;) {
     const partitions = [{ partitionIndex: 0, committedOffset: 0, committedMetadata: '' }]
     const commit = {
       groupId: `group-${at}`,

@@ -3,7 +3,6 @@ import { background } from './background.ts'
 import { chaos } from './chaos.ts'
 import { compare } from './compare/compare.ts'
 import { LARGE_SIZES } from './compare/large/large.ts'
-import { moveToNewerNode } from './compare/newer-node.ts'
 import { consoleBench } from './console.ts'
 import { cost } from './cost/cost.ts'
 import { disks } from './disks/disks.ts'
@@ -40,7 +39,7 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
        npm run bench -- guard COMMIT [WORKLOAD ...] [options]
                     compares this build with another commit; exits with 1 if it is slower
        npm run bench -- garbage [--against COMMIT] [--trial]
-                    counts the garbage and the full collections of 40,000 replicated writes, on Node 24; a trial has a fifth
+                    counts the garbage and the full collections of 40,000 replicated writes; a trial has a fifth
        npm run bench -- growth [CASE ...]
                     measures work at a size N and at 10 N; exits with 1 if it grows too fast
        npm run bench -- dump [--megabytes N] [--rounds N]
@@ -58,7 +57,7 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
        npm run bench -- interfaces [PART OF A NAME ...] [--against COMMIT] [--trial]
                     times commands, waits and the package for Python beside their peers; needs kcat, curl, GNU time and Python
        npm run bench -- compare [PART OF A NAME ...] [options]
-                    compares with Apache Kafka and kfake on Node 24, which it installs if this Node is older
+                    compares with Apache Kafka and kfake
        npm run bench -- compare PART OF A NAME ... --against COMMIT [options]
                     puts another commit in Apache Kafka's place
        npm run bench -- compare apart [PART OF A NAME ...] [options]
@@ -162,7 +161,6 @@ if (verbs.length === 0 || verbs.some((verb) => !(verb in VERBS))) {
   process.stderr.write(USAGE)
   process.exit(1)
 }
-if (['compare', 'garbage', 'figures', 'interfaces'].includes(first!)) moveToNewerNode()
 const isApart = first === 'compare' && words[0] === 'apart'
 const sizes = (first === 'compare' || first === 'figures') && words[0] === 'large' ? LARGE_SIZES : undefined
 for (const verb of verbs as (keyof typeof VERBS)[]) {

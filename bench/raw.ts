@@ -33,7 +33,7 @@ function append(chunks: readonly Buffer[], bytes: number): void {
   let list: Buffer[] = []
   let size = 0
   for (const chunk of chunks) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const piece = chunk.subarray(at, at + options.writeBytes! - size)
       list.push(piece)
       size += piece.length
@@ -52,7 +52,7 @@ function writeAll(file: number, chunks: readonly Buffer[], bytes: number): void 
   const written = writevSync(file, chunks)
   if (written === bytes) return
   const rest = Buffer.concat(chunks).subarray(written)
-  for (let at = 0; at < rest.length; ) at += writeSync(file, rest, at)
+  for (let at = 0; at < rest.length;) at += writeSync(file, rest, at)
 }
 
 createServer((socket) => {

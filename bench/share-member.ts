@@ -51,7 +51,7 @@ export class ShareMember {
     const resources = [{ resourceType: GROUP_RESOURCE, resourceName: IDENTITY.groupId, configs }]
     await this.connection.call(API_KEY.ALTER_CONFIGS, 2, { resources, validateOnly: false })
     await this.connection.call(API_KEY.FIND_COORDINATOR, 3, { key: IDENTITY.groupId })
-    for (let memberEpoch = 0; this.#topicId === ''; ) {
+    for (let memberEpoch = 0; this.#topicId === '';) {
       const request = { ...IDENTITY, memberEpoch, subscribedTopicNames: [SHARE_TOPIC] }
       const response = await this.connection.call(API_KEY.SHARE_GROUP_HEARTBEAT, 1, request)
       memberEpoch = response.memberEpoch

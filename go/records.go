@@ -281,8 +281,8 @@ func base64sIn(value reflect.Value) (found []string) {
 }
 
 var (
-	marshaler     = reflect.TypeOf((*json.Marshaler)(nil)).Elem()
-	textMarshaler = reflect.TypeOf((*encoding.TextMarshaler)(nil)).Elem()
+	marshaler     = reflect.TypeFor[json.Marshaler]()
+	textMarshaler = reflect.TypeFor[encoding.TextMarshaler]()
 )
 
 // A storedRecord is a record or a header in the JSON of `odradek consume --json`.

@@ -39,7 +39,16 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
+      - uses: actions/setup-python@v6
+        if: matrix.group != 'quick'
+        with:
+          python-version-file: .python-version
+      - uses: actions/setup-java@v5
+        if: matrix.group != 'quick'
+        with:
+          distribution: temurin
+          java-version: 25
       - uses: actions/setup-go@v6
         if: matrix.group == 'clients' || matrix.group == 'packages' || matrix.group == 'slow'
         with:

@@ -41,7 +41,7 @@ export async function warmUp<Side>(
   round: (side: Side) => Promise<WarmUpRound>,
 ): Promise<WarmUpRound[]> {
   const rounds: WarmUpRound[] = []
-  for (let steadyRounds = 0; ; ) {
+  for (let steadyRounds = 0; ;) {
     for (const side of sides.slice(0, -1)) await round(side)
     const latest = await round(sides.at(-1)!)
     steadyRounds = improves(latest, rounds) ? 0 : steadyRounds + 1

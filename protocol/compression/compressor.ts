@@ -58,7 +58,7 @@ export class Compressor {
       this.#filled = filled
       return
     }
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       if (this.#filled === this.#buffer.length) this.#makeRoom()
       const copied = bytes.copy(this.#buffer, this.#filled, at, end)
       this.#filled += copied

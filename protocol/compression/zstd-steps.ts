@@ -22,7 +22,7 @@ export class ZstdSteps {
   encode(data: Buffer, isLast: boolean): Buffer[] {
     const [stream, output] = [this.#stream, this.#output]
     const parts: Buffer[] = []
-    for (let [room, left] = [0, data.length]; room === 0 || left > 0; ) {
+    for (let [room, left] = [0, data.length]; room === 0 || left > 0;) {
       stream._handle.writeSync(isLast ? END_FRAME : CONTINUE, data, data.length - left, left, output, 0, output.length)
       if (stream.destroyed) throw new Error('zstd compression failed')
       ;[room, left] = [stream._writeState[0]!, stream._writeState[1]!]

@@ -82,7 +82,7 @@ export class PieceInput {
    */
   *skip(bytes: number, sink?: ByteSink): Steps<void> {
     const { cursor } = this
-    for (let left = bytes; left > 0; ) {
+    for (let left = bytes; left > 0;) {
       if (this.available === 0) yield* this.fill(1)
       const part = Math.min(left, this.available)
       if (part === 0) throw invalidRecord('truncated record')

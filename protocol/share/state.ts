@@ -44,7 +44,7 @@ export interface OffsetRange {
 /** Searches sorted offset ranges, and returns the index of the first range that ends at or after `offset`. */
 export function placeOf(ranges: readonly OffsetRange[], offset: number): number {
   let low = 0
-  for (let high = ranges.length; low < high; ) {
+  for (let high = ranges.length; low < high;) {
     const middle = (low + high) >>> 1
     if (ranges[middle]!.lastOffset < offset) low = middle + 1
     else high = middle

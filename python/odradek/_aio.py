@@ -8,7 +8,7 @@ from concurrent.futures import Future
 from contextlib import asynccontextmanager, suppress
 from functools import wraps
 from threading import Thread
-from typing import TYPE_CHECKING, Any, Literal, ParamSpec, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Literal, Self, overload
 
 from ._errors import OdradekError
 from ._records import DecodedMessage, Message
@@ -17,13 +17,10 @@ if TYPE_CHECKING:
     from ._controls import Activity, Clock, Controls, Fault, Faults
     from ._running import Broker, Cluster, Node
 
-Arguments = ParamSpec("Arguments")
-Result = TypeVar("Result")
-Self = TypeVar("Self", bound="AsyncControls")
 __tracebackhide__ = True
 
 
-def _in_thread(work: Callable[[], Result]) -> asyncio.Future[Result]:
+def _in_thread[Result](work: Callable[[], Result]) -> asyncio.Future[Result]:
     """Avoids the loop's executor: the application needs its few threads, and the loop cannot close while one waits."""
     future: Future[Result] = Future()
     future.set_running_or_notify_cancel()
@@ -38,7 +35,9 @@ def _in_thread(work: Callable[[], Result]) -> asyncio.Future[Result]:
     return asyncio.wrap_future(future)
 
 
-def _awaitable(control: Callable[Arguments, Result]) -> Callable[Arguments, Coroutine[Any, Any, Result]]:
+def _awaitable[**Arguments, Result](
+    control: Callable[Arguments, Result],
+) -> Callable[Arguments, Coroutine[Any, Any, Result]]:
     @wraps(control)
     async def call(*args: Arguments.args, **kwargs: Arguments.kwargs) -> Result:
         return await _in_thread(lambda: control(*args, **kwargs))
@@ -55,7 +54,7 @@ class AsyncFault:
         self.remove = _awaitable(fault.remove)
 
 
-def _adding_fault(add: Callable[Arguments, Fault]) -> Callable[Arguments, Coroutine[Any, Any, AsyncFault]]:
+def _adding_fault[**Arguments](add: Callable[Arguments, Fault]) -> Callable[Arguments, Coroutine[Any, Any, AsyncFault]]:
     @wraps(add)
     async def call(*args: Arguments.args, **kwargs: Arguments.kwargs) -> AsyncFault:
         return AsyncFault(await _awaitable(add)(*args, **kwargs))
@@ -116,7 +115,7 @@ class AsyncControls:
 
     @asynccontextmanager
     async def use(
-        self: Self,
+        self,
         title: str | None = None,
         *,
         services: str | Iterable[str] = (),

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Mapping
 from datetime import datetime, timedelta
 from functools import cached_property
 from time import monotonic, sleep
-from typing import Any, Literal, TypeVar, overload
+from typing import Any, Literal, Self, overload
 
 from ._aio import AsyncControls
 from ._current_test import warn_on_event_loop
@@ -14,7 +14,6 @@ from ._records import DecodedMessage, Message, NewRecord, decoded_message_of, me
 from ._use import Use
 
 Fields = dict[str, Any]
-Self = TypeVar("Self", bound="Controls")
 DEFAULT_TIMEOUT = 10
 POLL_SECONDS = 0.05
 # pytest then shows the line of the test in place of these functions.
@@ -155,7 +154,7 @@ class Controls:
         return AsyncControls(self)
 
     def use(
-        self: Self,
+        self,
         title: str | None = None,
         *,
         services: str | Iterable[str] = (),

@@ -23,7 +23,7 @@ class Http:
         self._timeout = timeout
         self._headers = {} if token is None else {"Authorization": f"Bearer {token}"}
 
-    def with_timeout(self, seconds: float) -> "Http":
+    def with_timeout(self, seconds: float) -> Http:
         return Http(self._url, self._token, seconds)
 
     def get(self, *path: object, **query: Any) -> Any:

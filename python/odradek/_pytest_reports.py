@@ -36,7 +36,7 @@ class Reports:
         yield
 
     @pytest.hookimpl(hookwrapper=True)
-    def pytest_runtest_makereport(self, item: Any, call: Any) -> Generator[None, Any, None]:
+    def pytest_runtest_makereport(self, item: Any, call: Any) -> Generator[None, Any]:
         result = (yield).get_result()
         if (test := current.test) is None:
             return

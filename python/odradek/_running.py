@@ -4,7 +4,7 @@ import json
 from collections.abc import Iterable, Mapping
 from functools import cached_property
 from os import PathLike, fspath
-from typing import TYPE_CHECKING, Any, TypedDict, TypeVar
+from typing import Any, Self, TypedDict, Unpack
 
 from . import _current_test as current
 from ._aio import AsyncBroker, AsyncCluster
@@ -12,11 +12,6 @@ from ._controls import Controls
 from ._http import Http
 from ._process import OwnedProcess
 
-if TYPE_CHECKING:
-    # Python 3.10 lacks Unpack. Type checkers know this module also where it is not installed.
-    from typing_extensions import Unpack
-
-Self = TypeVar("Self")
 Topics = str | Iterable[str] | Mapping[str, int | Mapping[str, Any]] | PathLike[str]
 
 
@@ -52,7 +47,7 @@ class Broker(Controls):
     def __repr__(self) -> str:
         return f"<{type(self).__name__} at {self.bootstrap_servers}>"
 
-    def __enter__(self: Self) -> Self:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -141,12 +136,12 @@ class Cluster(Broker):
         raise ValueError(f"there is no node {node_id}; ids are {ids}")
 
 
-def start_broker(**options: "Unpack[BrokerOptions]") -> Broker:
+def start_broker(**options: Unpack[BrokerOptions]) -> Broker:
     """Returns a broker when it serves clients. Raises StartError with the message of the broker."""
     return Broker(*_start(1, 0, **options))
 
 
-def start_cluster(*, brokers: int = 3, controllers: int = 0, **options: "Unpack[BrokerOptions]") -> Cluster:
+def start_cluster(*, brokers: int = 3, controllers: int = 0, **options: Unpack[BrokerOptions]) -> Cluster:
     """Returns a cluster when all its brokers serve clients. The other options are those of `start_broker`.
 
     `controllers` adds nodes that are only controllers, so that all brokers but one can die.

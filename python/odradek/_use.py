@@ -1,18 +1,16 @@
 """Tells the broker where a test begins and ends."""
 
 import sys
-from typing import Generic, TypeVar
 
 from . import _current_test as current
 from ._errors import ControlError, ServiceError
 from ._http import Http
 from ._names import with_python_names
 
-Used = TypeVar("Used")
 __tracebackhide__ = True
 
 
-class Use(Generic[Used]):
+class Use[Used]:
     def __init__(
         self,
         used: Used,

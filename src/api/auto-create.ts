@@ -119,7 +119,7 @@ async function create(
   const topic = newTopic(services, name)
   const fewest = services.fewestReplicas(name)
   try {
-    for (let { replicationFactor } = topic; ; ) {
+    for (let { replicationFactor } = topic; ;) {
       const result = await services.createTopic({ ...topic, replicationFactor })
       if (result.errorCode !== ErrorCode.INVALID_REPLICATION_FACTOR || replicationFactor <= fewest) return result
       replicationFactor = Math.max(fewest, Math.min(services.image().cluster.brokers.size, replicationFactor - 1))

@@ -358,8 +358,7 @@ export function mergeTables<const Tables extends readonly ConfigTable[]>(...tabl
 
 /** Result of parsing one raw value. */
 export type ParsedValue =
-  | { readonly ok: true; readonly value: unknown }
-  | { readonly ok: false; readonly error: string }
+  { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly error: string }
 
 /**
  * Parses the text of one config value. If it is invalid, returns an error message that names the key, the value (unless

@@ -88,8 +88,7 @@ export interface TlsClient {
  * which says nothing about its settings.
  */
 export type Handshake =
-  | { readonly certificate: Buffer | undefined }
-  | { readonly problem: string; readonly isAbandoned?: boolean }
+  { readonly certificate: Buffer | undefined } | { readonly problem: string; readonly isAbandoned?: boolean }
 
 export interface HostPort {
   host: string

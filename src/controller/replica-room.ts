@@ -40,7 +40,7 @@ export class ReplicaRoom {
     const usual = placeReplicas(cluster, count, factor, random)
     const free = new Map(Array.from(cluster.brokers.keys(), (id) => [id, this.#free(id, topic)]))
     const fitting: Placement[] = []
-    for (let next = usual; !('reason' in next); ) {
+    for (let next = usual; !('reason' in next);) {
       for (const replicas of next) {
         if (replicas.some((id) => free.get(id)! <= 0)) break
         for (const id of replicas) free.set(id, free.get(id)! - 1)

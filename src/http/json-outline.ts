@@ -51,7 +51,7 @@ export class JsonOutline {
 
   static async of(text: Buffer): Promise<JsonOutline> {
     const outline = new JsonOutline()
-    for (let at = 0; at < text.length; ) {
+    for (let at = 0; at < text.length;) {
       if (at > 0) await ownLoopTurn()
       at = outline.#scan(text, at, Math.min(at + STEP_BYTES, text.length))
     }

@@ -31,7 +31,7 @@ export async function longJsonReply(json: unknown): Promise<Reply> {
   const isPaged = json instanceof PagedList
   const chunks = chunksOf(isPaged ? pagedPieces(json) : [piecesOf(json)])
   const head: Buffer[] = []
-  for (let bytes = 0; !isPaged || bytes <= STREAM_ABOVE_BYTES; ) {
+  for (let bytes = 0; !isPaged || bytes <= STREAM_ABOVE_BYTES;) {
     const { done, value: chunk } = await chunks.next()
     if (done) return { ...reply, body: Buffer.concat(head) }
     head.push(chunk)
@@ -108,7 +108,7 @@ function* listPieces(items: readonly unknown[]): Generator<string> {
 }
 
 function* itemPieces(items: readonly unknown[], firstIndex: number): Generator<string> {
-  for (let start = 0; start < items.length; ) {
+  for (let start = 0; start < items.length;) {
     if (firstIndex + start > 0) yield ','
     let end = start + 1
     for (let length = lengthOf(items[start]); end < items.length; end++) {

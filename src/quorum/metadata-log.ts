@@ -300,7 +300,7 @@ export class MetadataLog implements LogView {
     }
     const afterCut = () => this.#voters.truncateTo(this.endOffset)
     // Damage that a read finds meanwhile makes a truncation give up.
-    for (let isDone = false; !isDone; )
+    for (let isDone = false; !isDone;)
       isDone = await this.log.truncate({ kind: 'cut', to: offset }, { keepAs: 'unconfirmed', afterCut })
     for (const start of this.#deferred.splice(0)) if (!this.log.isClosed) start()
   }

@@ -26,8 +26,6 @@ import { type Addresses, addressesOf, formatIfEmpty, raftConfigOf, validateNode 
 import { SnapshotGenerator } from './snapshot-generator.ts'
 import type { SnapshotStore } from './snapshot-store.ts'
 
-export type { CommitListener } from './committed-batches.ts'
-
 const NO_NODE = -1
 /** A voter that joins a healthy quorum has usually copied the log by then. */
 const ABSTENTION_WARNING_MS = 5000

@@ -70,9 +70,9 @@ function settingsRecords({ configs, modes }: RegistryState, { subject, config = 
 }
 
 function* inWrites<Item>(items: readonly Item[], charactersOf: (item: Item) => number): Generator<Item[]> {
-  for (let from = 0; from < items.length; ) {
+  for (let from = 0; from < items.length;) {
     const part: Item[] = []
-    for (let size = 0; from < items.length && size < CHARACTERS_PER_WRITE && part.length < RECORDS_PER_WRITE; ) {
+    for (let size = 0; from < items.length && size < CHARACTERS_PER_WRITE && part.length < RECORDS_PER_WRITE;) {
       size += charactersOf(items[from]!)
       part.push(items[from++]!)
     }

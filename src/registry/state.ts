@@ -329,7 +329,7 @@ export class RegistryState {
 /** Returns the index of the first version whose version number is at least `number`. */
 function positionOf(versions: readonly Version[], number: number): number {
   let low = 0
-  for (let high = versions.length; low < high; ) {
+  for (let high = versions.length; low < high;) {
     const middle = (low + high) >>> 1
     if (versions[middle]!.version < number) low = middle + 1
     else high = middle

@@ -172,7 +172,7 @@ export class Partition {
     if (!this.isLeader) this.#context.changed?.(this)
     if (!this.hasQuietWatcher) return
     this.hasQuietWatcher = false
-    for (let watcher = this.#firstWatcher; watcher !== undefined; ) {
+    for (let watcher = this.#firstWatcher; watcher !== undefined;) {
       const { nextWatcher } = watcher
       watcher.makeDue()
       watcher = nextWatcher

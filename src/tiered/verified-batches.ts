@@ -69,7 +69,7 @@ function intactBatches(bytes: Buffer, limit: number, segment: SegmentToUpload, f
   )
   const batches: BatchView[] = []
   try {
-    for (let batch = headerAt(bytes, 0), at = 0; batch !== undefined && batch.end <= limit; ) {
+    for (let batch = headerAt(bytes, 0), at = 0; batch !== undefined && batch.end <= limit;) {
       checks.header(batch, at)
       checks.content(batch, at)
       at = batch.end

@@ -75,7 +75,7 @@ t.test('every API serves a client that gets the rights which its denials name, o
     await node.allowNothing()
     const given: Grant[] = []
     const ask = async () => errorName(errorIn(await node.ask(one.key, one.version, one.body as never)))
-    for (observer.clear(); isDenialError(await ask()); ) {
+    for (observer.clear(); isDenialError(await ask());) {
       const denial = observer.refusals().at(-1)?.denial
       if (!denial || denial.isUnconfirmed) throw new Error(`${nameOf(one)}: ${inspect(denial)} after ${given}`)
       given.push([denial.operation, denial.resourceType, denial.name] as Grant)

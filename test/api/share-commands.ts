@@ -119,7 +119,7 @@ export function shareCommands(): Commands {
       const subscribedTopicNames = options.topics?.split(',').filter(Boolean) ?? null
       const request = { groupId, memberId, memberEpoch, rackId: options.rack ?? null, subscribedTopicNames }
       const response = await wire.send(API_KEY.SHARE_GROUP_HEARTBEAT, 1, request)
-      for (let count = 0; count < Number(options.ready ?? 0); ) {
+      for (let count = 0; count < Number(options.ready ?? 0);) {
         count = (await offsetsOf(wire, groupId, null)).groups[0]!.topics.flatMap(({ partitions }) => partitions).length
         await pause()
       }

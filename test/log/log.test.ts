@@ -304,7 +304,7 @@ t.test('a sequential reader gets every batch once', async (t) => {
   for (let i = 0; i < 50; i++) w.append(batchOf(3000))
   w.forgetTail()
   const seen: number[] = []
-  for (let offset = 0; offset < 50; ) {
+  for (let offset = 0; offset < 50;) {
     const slice = await w.log.read({ ...all(w.log, offset), maxBytes: 10_000 })
     const got = offsets(slice)
     seen.push(...got)

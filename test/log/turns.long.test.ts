@@ -128,7 +128,7 @@ staysLevel('a truncation that replays the producer state', LARGE_SEGMENT, async 
 })
 
 staysLevel('a truncation that sets records aside, and copies a file that was sent', LARGE_SEGMENT, async (t, s) => {
-  for (; s.log.logEndOffset < 2 * s.end; ) await s.produce(LARGE_SEGMENT.valueBytes)
+  for (; s.log.logEndOffset < 2 * s.end;) await s.produce(LARGE_SEGMENT.valueBytes)
   s.c.kill(2)
   s.log.segments[0]!.range(0, s.log.sizeBytes, () => undefined)!.release()
   t.ok(await s.countRunning(() => s.log.truncate({ kind: 'cut', to: s.end }, { keepAs: 'diverged' })))

@@ -71,7 +71,7 @@ const partition = (batches: number) => ({
  */
 function letters(records: Buffer): string {
   let found = ''
-  for (let at = 0; at < records.length; ) {
+  for (let at = 0; at < records.length;) {
     const batch = BatchView.at(records, at)
     if (!batch.verifyCrc()) return `${found}!`
     found += String.fromCharCode(readRecords(batch).next().value!.value![0]!)

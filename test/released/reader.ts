@@ -49,7 +49,7 @@ export class Reader {
       }
       const { topics } = await wire.send(API_KEY.LIST_OFFSETS, 5, { replicaId: -1, ...earliest })
       const found: DecodedRecord[] = []
-      for (let fetchOffset = Number(topics[0]!.partitions[0]!.offset); ; ) {
+      for (let fetchOffset = Number(topics[0]!.partitions[0]!.offset); ;) {
         const partitions = [{ partition, fetchOffset, partitionMaxBytes: 1 << 20 }]
         const request = { maxWaitMs: 0, minBytes: 0, topics: [{ topic, partitions }], forgottenTopicsData: [] }
         const { responses } = await wire.send(API_KEY.FETCH, 11, { ...request, isolationLevel })

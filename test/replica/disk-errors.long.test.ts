@@ -63,7 +63,7 @@ async function unhandledAfter(error: Error): Promise<Map<string, unknown[]>> {
     () => {},
   )
   const outcomes = new Map<string, unknown[]>()
-  for (let hasThrown = true; hasThrown; ) {
+  for (let hasThrown = true; hasThrown;) {
     hasThrown = false
     let step = ''
     const unhandled: unknown[] = []

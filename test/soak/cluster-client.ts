@@ -207,7 +207,7 @@ export class ClusterClient {
   async readAll(topic: string, index: number): Promise<Stored[]> {
     const all: Stored[] = []
     const deadline = performance.now() + READ_WITHIN_MS
-    for (let next = 0; ; ) {
+    for (let next = 0; ;) {
       if (performance.now() > deadline) throw new Violation(`${topic}-${index} could not be read to its end`)
       try {
         const { leader } = await this.partition(topic, index)

@@ -155,7 +155,7 @@ async function failUnderLoad(nodes: Nodes, registries: Registries, faults: numbe
   const cluster = new ClusterClient(nodes)
   const recoveries: number[] = []
   const fail = async () => {
-    for (await progress(PROGRESS); recoveries.length < faults; ) {
+    for (await progress(PROGRESS); recoveries.length < faults;) {
       await cluster.waitForIsr(['_schemas'])
       const leader = nodes.node((await cluster.partition('_schemas')).leader)
       const fault = FAULTS[recoveries.length % FAULTS.length]!

@@ -47,7 +47,7 @@ export class Tail {
     while (!this.#ending) {
       try {
         const { leader } = await this.#client.partition(this.topic, index)
-        for (let healthy = leader >= 0; healthy && !this.#ending; ) {
+        for (let healthy = leader >= 0; healthy && !this.#ending;) {
           const { errorCode, stored } = await this.#client.fetch(leader, this.topic, index, seen.length)
           healthy = errorCode === ErrorCode.NONE
           for (const { offset, value } of stored) {

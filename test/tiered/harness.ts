@@ -97,7 +97,7 @@ export class TieredTopic {
   /** Returns the values up to the high watermark, or up to an error and then its name. */
   async read(from = 0, id = this.leader): Promise<string[]> {
     const values: string[] = []
-    for (let offset = from; ; ) {
+    for (let offset = from; ;) {
       const { errorCode, records } = await this.cluster.fetch(id, offset)
       if (errorCode !== ErrorCode.NONE) return [...values, errorName(errorCode)]
       if (!records?.length) return values

@@ -1,18 +1,5 @@
-// @platformatic/kafka takes its zstd codec from node:zlib, but node:zlib has no zstd in Node 20. If the codec is
-// missing, this file supplies one from a WebAssembly package, so that all codecs are tested with every version of Node.
 import { randomBytes } from 'node:crypto'
-import { Admin, Consumer, compressionsAlgorithms, Producer, stringDeserializers } from '@platformatic/kafka'
-
-if (!compressionsAlgorithms.zstd.available) {
-  const { compress, decompress, init } = await import('@bokuweb/zstd-wasm')
-  await init()
-  const bytes = (data) => (Buffer.isBuffer(data) ? data : data.buffer)
-  Object.assign(compressionsAlgorithms.zstd, {
-    compressSync: (data) => Buffer.from(compress(bytes(data))),
-    decompressSync: (data) => Buffer.from(decompress(bytes(data))),
-    available: true,
-  })
-}
+import { Admin, Consumer, Producer, stringDeserializers } from '@platformatic/kafka'
 
 export const name = 'platformatic'
 export const codecs = ['none', 'gzip', 'snappy', 'lz4', 'zstd']

@@ -4,5 +4,4 @@ set -euo pipefail
 cd "$(dirname "$0")"
 . ../../lib/install.sh
 node scenarios.js "$@"
-. version-2.sh
-[ -z "${NODE_24:-}" ] || "$NODE_24" --import ./version-2.js scenarios.js "$@"
+node --import ./version-2.js scenarios.js "$@"

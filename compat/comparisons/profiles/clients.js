@@ -32,9 +32,13 @@ const OLD_JAVA = ['java', ...SHORT_LIVED_JVM, '-cp', [old('jars/*'), old('classe
 const OLD_PYTHON = ['env', `PYTHONPATH=${old('kafka-python-2.0.2')}`, ...PYTHON]
 const GO = [path('target/members')]
 
-/** Makes a program for Node run with version 2 of Platformatic. See ../../clients/platformatic/version-2.sh. */
-export const withPlatformatic2 = ([, ...args]) =>
-  process.env.NODE_24 && [process.env.NODE_24, '--import', path('../../clients/platformatic/version-2.js'), ...args]
+/** Makes a program for Node run with version 2 of Platformatic. */
+export const withPlatformatic2 = ([node, ...args]) => [
+  node,
+  '--import',
+  path('../../clients/platformatic/version-2.js'),
+  ...args,
+]
 const PLATFORMATIC_2 = withPlatformatic2(NODE)
 
 const BASIC = ['plain', 'slow']

@@ -8,7 +8,6 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 source ../../lib/clients.sh
-source ../../clients/platformatic/version-2.sh
 [[ " $* " != *" apache "* ]] || (cd ../apache && download_jars target/jars)
 ../../lib/old-clients/install.sh
 javac -cp '../../features/groups/target/streams-jars/*' -d target/classes Members.java

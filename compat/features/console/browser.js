@@ -42,7 +42,10 @@ export async function openTab(options = {}) {
     await page
       .waitForFunction((text) => window.notifications.some((one) => one.includes(text)), text, { polling: 50 })
       .catch(async (cause) => {
-        const shown = await page.evaluate(() => [...window.notifications, document.querySelector('dialog')?.innerText])
+        const shown = await page.evaluate(() => [
+          ...window.notifications,
+          document.querySelector('dialog')?.textContent,
+        ])
         throw new Error(`no notification says "${text}"; the page has:\n${shown.join('\n')}`, { cause })
       })
   }

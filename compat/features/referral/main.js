@@ -16,8 +16,7 @@ import { Link } from '../../lib/link.js'
 import { eventually } from '../../lib/runner.js'
 import { PROGRAMS as OF_JOURNAL } from '../journal/application.js'
 
-const PLATFORMATIC_2 = withPlatformatic2(OF_JOURNAL.platformatic)
-const PROGRAMS = { ...OF_JOURNAL, ...(PLATFORMATIC_2 && { 'platformatic-2': PLATFORMATIC_2 }) }
+const PROGRAMS = { ...OF_JOURNAL, 'platformatic-2': withPlatformatic2(OF_JOURNAL.platformatic) }
 const BROKER_RESOURCE = 4
 const FEED_MS = 500
 const WITHIN_MS = 90_000

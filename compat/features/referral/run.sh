@@ -6,5 +6,4 @@ set -euo pipefail
 cd "$(dirname "$0")"
 source ../../lib/lock.sh
 locked ../journal ../journal/install.sh
-source ../../clients/platformatic/version-2.sh
 node main.js "$@"

@@ -80,7 +80,7 @@ function schemaOf(seed, isChanged) {
 /** Yields pairs of a reader schema and a different writer schema, as text. */
 export function* avroPairs(seed, count) {
   const random = new SeededRandom(seed)
-  for (let found = 0; found < count; ) {
+  for (let found = 0; found < count;) {
     const next = random.below(2 ** 31)
     const [reader, writer] = [schemaOf(next, true), schemaOf(next, false)]
     if (reader === writer) continue

@@ -31,7 +31,7 @@ prepare_podman() {
   # Testcontainers does not understand how Debian's podman 4.3 reports published ports.
   rm -rf --one-file-system "$podman_home"/{engine,node,debian} && mkdir -p "$podman_home/bin" &&
     locked "$tools" micromamba create -qy -p "$podman_home/engine" -c conda-forge podman crun docker-compose &&
-    locked "$tools" micromamba create -qy -p "$podman_home/node" -c conda-forge nodejs=24 || return
+    locked "$tools" micromamba create -qy -p "$podman_home/node" -c conda-forge nodejs=26 || return
   ln -sf "$podman_home"/engine/bin/{podman,crun,conmon,docker-compose} "$podman_home/bin"
   # These settings also work inside a container, which has no systemd, no cgroups of its own, and low limits.
   cat >"$CONTAINERS_CONF" <<END

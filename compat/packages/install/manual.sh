@@ -46,7 +46,7 @@ elsewhere() {
 
 set_up_by_the_manual() {
   if unshare --map-root-user --net ip link set lo up 2>/dev/null; then
-    [ -z "$ALL_EXAMPLES" ] || first_pages_on 24
+    [ -z "$ALL_EXAMPLES" ] || first_pages_on 20
     first_pages node
     for page in docs/{schema-registry,replication}.md; do check "the examples of $page" examples "$page"; done
     for page in "${openings[@]}"; do check "the opening of docs/${page%#*}" examples "docs/$page"; done

@@ -6,7 +6,7 @@
 #   compat/packages/install/run.sh npm    leaves out the other package managers and runtimes, and the workflows
 #   compat/packages/install/run.sh main   only the tarball and main with npm, which builds main as it installs it
 #   compat/packages/install/run.sh manual only the examples and installs of the manual, but all of them
-#   compat/packages/install/run.sh pages  only Getting started, Troubleshooting and README, on Node 20 and 24
+#   compat/packages/install/run.sh pages  only Getting started, Troubleshooting and README, on Node 20 and 26
 #   compat/packages/install/run.sh update only the builds of two commits in turn, with npm, npx, pip and Maven, and a prerelease
 set -uo pipefail
 repository=$(cd "$(dirname "$0")/../../.." && pwd)
@@ -129,7 +129,7 @@ check 'a release that has failed halfway can be published again' compat/packages
 if [ "${1:-}" = pages ]; then
   new_project cache && check 'the tarball installs' npm install "$tarball"
   first_pages_on 20
-  first_pages_on 24
+  first_pages_on 26
   totals
   exit
 fi

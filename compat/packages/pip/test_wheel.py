@@ -10,7 +10,7 @@ import socket
 import subprocess
 import sys
 import threading
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from urllib.request import ProxyHandler, build_opener
 
@@ -77,7 +77,7 @@ def test_the_broker_reads_and_writes_a_codec(odradek_broker, codec):
 
 def test_records_keep_their_bytes(odradek_broker):
     headers = [("traceId", b"\xfe"), ("traceId", None)]
-    time = datetime.now(timezone.utc).replace(microsecond=0)
+    time = datetime.now(UTC).replace(microsecond=0)
     records = ["ü", b"\x00\xff", {"key": b"\xff", "value": None, "headers": headers, "timestamp": time}]
     assert odradek_broker.produce("orders", [*records, {"value": {"order_id": 2**60}}])[3]["offset"] == 3
     assert values(odradek_broker) == ["ü".encode(), b"\x00\xff", None, b'{"order_id":1152921504606846976}']
@@ -149,7 +149,7 @@ def test_snapshots_and_the_clock(odradek_broker):
     assert values(odradek_broker) == [b"a"]
     odradek_broker.clock.advance(timedelta(days=4))
     odradek_broker.clock.advance(4 * 24 * 3600)
-    assert odradek_broker.clock.now > datetime.now(timezone.utc) + timedelta(days=7)
+    assert odradek_broker.clock.now > datetime.now(UTC) + timedelta(days=7)
     assert values(odradek_broker) == []
 
 

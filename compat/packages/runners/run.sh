@@ -4,11 +4,11 @@
 # Arguments choose the checks by a part of their name, and EXCEPT=PATTERN leaves some out.
 # The recipe for Confluent's client runs only with the argument `Confluent`. It needs micromamba and a C++ compiler.
 # ROUNDS=20 runs each recipe 20 times.
-# Without arguments it also runs the fixtures under Vitest 5 on Node 24.
+# Without arguments it also runs the fixtures under Vitest 4.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 source "$here/../../lib/checks.sh"
-newest_vitest=5.1.2 confluent=1.11.1
+older_vitest=4.1.12 confluent=1.11.1
 project=$(mktemp -d)
 trap 'rm -rf "$project"' EXIT
 export npm_config_audit=false npm_config_fund=false npm_config_loglevel=error npm_config_update_notifier=false
@@ -43,15 +43,9 @@ run_checks "$@"
 [ $# = 0 ] || exit $status
 
 unset EXCEPT
-if has_conda; then
-  echo "# Vitest $newest_vitest"
-  conda node-24 nodejs=24
-  PATH=$tools/node-24/bin:$PATH
-  # npm would follow this link into the packages of the repository.
-  rm node_modules/tap
-  npm install "vitest@$newest_vitest" @types/node@24.0.0
-  run_checks 'fixtures, Vitest'
-else
-  skip "the fixtures under Vitest $newest_vitest" "$without_conda"
-fi
+echo "# Vitest $older_vitest"
+# npm would follow this link into the packages of the repository.
+rm node_modules/tap
+npm install "vitest@$older_vitest"
+run_checks 'fixtures, Vitest'
 exit $status

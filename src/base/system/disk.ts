@@ -223,7 +223,7 @@ export class SystemFile implements DiskFile {
   }
 
   #writeOne(position: number, buffer: Uint8Array): void {
-    for (let done = 0; done < buffer.length; ) {
+    for (let done = 0; done < buffer.length;) {
       done += fs.writeSync(this.#fd, buffer, done, buffer.length - done, position + done)
     }
   }

@@ -241,7 +241,7 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
       this.#writeInTransaction(life, encoded, producer, settle, () => replay(records))
       return
     }
-    for (let start = 0; start < records.length; ) {
+    for (let start = 0; start < records.length;) {
       const fitting = life.queue.fitting(encoded, start)
       const end = isDivisible ? start + Math.max(fitting, 1) : records.length
       const part = encoded.slice(start, end)

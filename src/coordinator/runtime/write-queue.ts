@@ -205,7 +205,7 @@ export class WriteQueue {
 
   /** Appends the queued batches, and yields to the event loop after every MAX_MERGED_BYTES. */
   #flush(): void {
-    for (let bytes = 0; bytes < MAX_MERGED_BYTES && this.#canAppend; ) {
+    for (let bytes = 0; bytes < MAX_MERGED_BYTES && this.#canAppend;) {
       const batch = this.#queued[0]!
       bytes += batch.bytes
       if (!this.#append(batch)) break

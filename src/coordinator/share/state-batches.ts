@@ -63,7 +63,7 @@ const AFTER_ALL: StateBatch = {
 function overlay(left: readonly StateBatch[], right: readonly StateBatch[]): StateBatch[] {
   const result: StateBatch[] = []
   let offset = Number.NEGATIVE_INFINITY
-  for (let l = 0, r = 0; l < left.length || r < right.length; ) {
+  for (let l = 0, r = 0; l < left.length || r < right.length;) {
     const one = left[l] ?? AFTER_ALL
     const other = right[r] ?? AFTER_ALL
     const first = Math.max(offset, Math.min(one.firstOffset, other.firstOffset))

@@ -51,9 +51,7 @@ interface StartService<Running> {
 }
 
 export type ServiceOption<Running, Instance = unknown> =
-  | StartService<Running>
-  | StartedService<Running, Instance>
-  | CommandService<Running>
+  StartService<Running> | StartedService<Running, Instance> | CommandService<Running>
 
 export interface FixtureOptions<Running, Name extends string = string, Instances = Record<Name, unknown>> {
   /**

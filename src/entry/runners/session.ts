@@ -239,7 +239,7 @@ export class Session {
 
   /** A service that stops may still write, which gives the others more work. */
   async #stopSpent(): Promise<void> {
-    for (let left = this.#services; left.some(({ isSpent }) => isSpent); ) {
+    for (let left = this.#services; left.some(({ isSpent }) => isSpent);) {
       await this.#stop(left.filter(({ isSpent }) => isSpent))
       left = left.filter(({ isSpent }) => !isSpent)
       const test = { title: undefined, hasFailed: false, awaitsCommits: true, quietMs: 0 }

@@ -139,7 +139,7 @@ export function* findBatch(
   let window: Buffer = Buffer.alloc(0)
   let windowAt = position
   let reused: Buffer | undefined
-  for (let at = position; at + HEADER_UP_TO_MAGIC <= end; ) {
+  for (let at = position; at + HEADER_UP_TO_MAGIC <= end;) {
     if (at - windowAt + Math.min(BATCH_OVERHEAD, end - at) > window.length) {
       const length = Math.min(SCAN_WINDOW_BYTES, end - at)
       const into = () => {

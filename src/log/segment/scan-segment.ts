@@ -66,7 +66,7 @@ export function* eachValidBatch(from: number, to: number, sink: BatchSink, slabs
     sink.add(batch, position)
     return true
   }
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     at = yield* eachBatch(at, to, visit, { slabs })
     if (at < to) at = yield* findValidBatch(at, to, sink)
   }

@@ -489,7 +489,7 @@ export class Segment {
   /** Like `findBatch` from `position` to the end of the file, but continues behind known damage. */
   *find(position: number, matches: (batch: BatchView, position: number) => boolean): Reading<LocatedBatch | undefined> {
     const { writtenBytes } = this
-    for (let at = this.damage.intactFrom(Math.max(0, position)); at < writtenBytes; ) {
+    for (let at = this.damage.intactFrom(Math.max(0, position)); at < writtenBytes;) {
       const end = this.damage.intactEnd(at, writtenBytes)
       const found = yield* findBatch(at, end, matches)
       if (found !== undefined) return found

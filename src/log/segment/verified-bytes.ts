@@ -18,7 +18,7 @@ export class VerifiedBytes {
   }
 
   has(from: number, to: number): boolean {
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const range = this.#ranges.find((one) => one.from <= at && at < one.to)
       if (range === undefined) return false
       at = range.to

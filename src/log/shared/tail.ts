@@ -144,7 +144,7 @@ export class TailMemory {
    * @returns whether any chunk is left
    */
   evictIdle(beforeMs: number): boolean {
-    for (let chunk = this.#oldest; chunk !== undefined; ) {
+    for (let chunk = this.#oldest; chunk !== undefined;) {
       const { newer } = chunk
       // `chunk` is the oldest cached chunk of its log, so `evictOldest` removes the right one. Any older chunks of that
       // log were idle too, and this loop has already evicted them.

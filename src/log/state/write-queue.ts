@@ -55,7 +55,7 @@ export class WriteQueue {
    */
   write(watcher: WriteWatcher): void {
     const queued = this.#queued
-    for (let from = 0; from < queued.length; ) {
+    for (let from = 0; from < queued.length;) {
       const { segment, position } = queued[from]!
       let buffers: Buffer[] = []
       let bytes = 0

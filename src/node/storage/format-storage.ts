@@ -24,9 +24,7 @@ import { isController, nodeListeners } from '../config/listeners.ts'
 
 /** Specifies the initial voters of a dynamic quorum, which does not use `controller.quorum.voters` (KIP-853). */
 export type FirstVoters =
-  | { readonly kind: 'standalone' }
-  | { readonly kind: 'none' }
-  | { readonly kind: 'listed'; readonly voters: string }
+  { readonly kind: 'standalone' } | { readonly kind: 'none' } | { readonly kind: 'listed'; readonly voters: string }
 
 export interface FormatOptions {
   readonly config: BrokerConfig

@@ -67,7 +67,7 @@ function piecesAfter(snapshot: EpochEnd, copies: readonly Survey[]): Piece[] {
     .sort(newestFirst)
   const pieces: Piece[] = []
   let start = Number.POSITIVE_INFINITY
-  for (let run = usable[0]; run !== undefined && start > snapshot.endOffset; ) {
+  for (let run = usable[0]; run !== undefined && start > snapshot.endOffset;) {
     const { copy, epoch, startOffset, endOffset } = run
     const end = Math.min(endOffset, start)
     start = Math.max(startOffset, snapshot.endOffset)

@@ -69,7 +69,7 @@ export function surveyLog(disk: Disk, dir: string, synced: EpochEnd, { skipsCove
       addBatch(runs, { segment, batch, position }, snapshot.endOffset)
       if (batch.isControl && batch.nextOffset > snapshot.endOffset) voters = votersOf(batch.bytes) ?? voters
     })
-    for (let step = scan.next(); !step.done; )
+    for (let step = scan.next(); !step.done;)
       step = scan.next(readPart(disk, segment, step.value.position, step.value.length))
   }
   markSuspects(runs, snapshot)

@@ -16,7 +16,7 @@ import {
 } from './session.ts'
 import { SessionShard } from './session-shard.ts'
 
-export type { FetchContext, SessionPartition, SessionRequest, SessionResult } from './session.ts'
+export type { SessionPartition, SessionRequest, SessionResult } from './session.ts'
 
 /**
  * The fetch session cache is split into this many shards, each with its own limit on the number of sessions

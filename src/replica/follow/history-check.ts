@@ -69,7 +69,7 @@ async function compareEnd(
 async function findFirstOther(partition: Partition, peers: PeerReader, otherAt: number): Promise<number | 'later'> {
   const { log, leader } = partition
   let high = otherAt
-  for (let low = log.localLogStartOffset; low < high; ) {
+  for (let low = log.localLogStartOffset; low < high;) {
     const middle = Math.floor((low + high) / 2)
     const outcome = await compareAt(partition, peers, leader, middle)
     if (outcome === 'later') return outcome

@@ -74,7 +74,7 @@ class ReplicaComparison {
     // A follower learns later than its leader that records are committed.
     const end = this.#partition.isLeader ? log.highWatermark : log.logEndOffset
     if (start < end) this.#choosePeers()
-    for (let from = start; from < end && !log.isClosed; ) {
+    for (let from = start; from < end && !log.isClosed;) {
       if (!(await waitFor(() => !log.isClosed && log.highWatermark > from, pace, pauses))) break
       const { segments } = log
       const next = countWhile(segments.length, (index) => segments[index]!.baseOffset <= from)
@@ -192,7 +192,7 @@ class ReplicaComparison {
 
   async #copyOf(id: number, { start, end }: Offsets): Promise<Copy> {
     const prints: Fingerprint[] = []
-    for (let offset = start; offset < end; ) {
+    for (let offset = start; offset < end;) {
       const { batches = [], resumesAt = -1 } = (await this.#peers.read(id, this.#partition, offset)) ?? {}
       for (const batch of batches) if (batch.baseOffset < end) prints.push(fingerprintOf(batch, this.#log))
       const next = batches.at(-1)?.nextOffset ?? resumesAt

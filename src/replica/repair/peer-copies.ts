@@ -37,7 +37,7 @@ export class PeerCopies implements CopySource {
 
   /** Returns whether some replica has a part of the range. */
   async hasPartOf({ start, end, mayBeCompacted }: DamagedRange): Promise<boolean> {
-    for (let offset = start; offset < end; ) {
+    for (let offset = start; offset < end;) {
       const { isMissing, batches, next } = await this.read(offset, end)
       if (mayBeCompacted ? batches.length > 0 : !isMissing) return true
       offset = next

@@ -85,7 +85,7 @@ export class ShareFetch {
     const { clock } = this.#context.replicas
     const { maxWaitMs } = this.#options
     const deadlineMs = clock.monotonicMs() + maxWaitMs
-    for (let isLast = maxWaitMs <= 0 || this.#led.length === 0; ; ) {
+    for (let isLast = maxWaitMs <= 0 || this.#led.length === 0; ;) {
       const results = await this.#attempt(isLast)
       isLast ||= this.#allowance === 'nothing'
       if (results && (isLast || this.#recordCount > 0 || results.some(this.#isNewFailure))) return results

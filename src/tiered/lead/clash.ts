@@ -66,7 +66,7 @@ export async function differsFromListed(
   // The log may need its other records.
   if (endOffset >= log.logEndOffset || fillsGap(segment, catalog, log)) return false
   const from = Math.max(startOffset, log.logStartOffset)
-  for (let offset = lastOfSameEpoch(segment, log); offset >= from && offset < log.localLogStartOffset; ) {
+  for (let offset = lastOfSameEpoch(segment, log); offset >= from && offset < log.localLogStartOffset;) {
     const listed = pieceAt(catalog, log.epochs.entries, offset)?.segment
     if (listed === undefined) return false
     const [ours, theirs] = await Promise.all([listed, segment].map((one) => storedBatchFrom(ports, one, offset)))
@@ -88,7 +88,7 @@ async function storedBatchFrom(
   segment: RemoteSegment,
   offset: number,
 ): Promise<StoredBatch | undefined> {
-  for (let at = { offset: segment.startOffset, position: 0 }; at.position < segment.sizeBytes; ) {
+  for (let at = { offset: segment.startOffset, position: 0 }; at.position < segment.sizeBytes;) {
     const { bytes, batches, next } = await readVerified(sourceOf(ports, segment), segment, at, READ_BYTES)
     const batch = batches.find(({ lastOffset }) => lastOffset >= offset)
     const found = batch && {

@@ -185,7 +185,7 @@ export class Upload {
       const into = environment.slabs.take(length)
       return into.subarray(0, await this.segment.readInto(position, into))
     }
-    for (let at = { offset: remote.startOffset, position: 0 }; at.position < remote.sizeBytes; ) {
+    for (let at = { offset: remote.startOffset, position: 0 }; at.position < remote.sizeBytes;) {
       while (rate.delayMs() > 0 && this.isCurrent) await scheduler.pause(rate.delayMs())
       const { bytes, batches, next } = await readVerified(source, remote, at, READ_BYTES)
       this.#ensureCurrent()

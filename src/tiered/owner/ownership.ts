@@ -207,7 +207,7 @@ export class Ownership {
   /** Returns undefined if the newest claim is not this cluster's. */
   async #ownClaims(owner: string): Promise<Claim[] | undefined> {
     const { store, cluster, clock } = this.#ports
-    for (let unknown: string | undefined; ; ) {
+    for (let unknown: string | undefined; ;) {
       const claims = await listClaims(store.objects, owner)
       const name = claims.at(-1)?.name
       // The store may have been taken over, and taken back through another broker, since the last check.

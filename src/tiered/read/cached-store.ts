@@ -95,7 +95,7 @@ export class CachedStore {
   /** Returns a copy in a slab, so that a slow client holds no block of the cache. */
   async bytes(segment: RemoteSegment, position: number, length: number): Promise<Buffer> {
     let into: Buffer | undefined
-    for (let done = 0; done < length; ) {
+    for (let done = 0; done < length;) {
       const found = this.#blockAt(segment, position + done, Math.max(length - done, MIN_BLOCK_BYTES))
       const block = await this.#records.get(found.key, found.end - found.start, () => this.#load(segment, found))
       into ??= this.#ports.environment.slabs.take(length)
@@ -107,7 +107,7 @@ export class CachedStore {
 
   /** Begins to load blocks of `blockBytes` that begin in [from, to). Returns false if the cache takes no more. */
   readAhead(segment: RemoteSegment, from: number, to: number, blockBytes: number): boolean {
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       if (this.#records.loading >= MAX_LOADS) return false
       const block = this.#blockAt(segment, at, Math.max(blockBytes, MIN_BLOCK_BYTES))
       if (!this.#records.loadAhead(block.key, block.end - block.start, () => this.#load(segment, block))) return false

@@ -25,7 +25,7 @@ export async function fromAnyCopy<T>(
   offset: number,
   read: (piece: Piece) => Promise<T>,
 ): Promise<{ result: T; end: number }> {
-  for (let piece = await findPiece(metadata, log, offset); ; ) {
+  for (let piece = await findPiece(metadata, log, offset); ;) {
     try {
       return { result: await read(piece), end: piece.end }
     } catch (error) {

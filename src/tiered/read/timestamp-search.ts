@@ -28,7 +28,7 @@ export class TimestampSearch {
   }
 
   async in(log: Log): Promise<FoundRecord | undefined> {
-    for (let from = log.logStartOffset; from < log.localLogStartOffset; ) {
+    for (let from = log.logStartOffset; from < log.localLogStartOffset;) {
       const { result: found, end } = await fromAnyCopy(this.#context.metadata, log, from, async ({ segment }) =>
         segment.maxTimestampMs < this.#roundedMs ? undefined : this.#inSegment(segment, from),
       )

@@ -84,7 +84,7 @@ async function* contentOf(
       continue
     }
     const run = { ...wreck.segment!, sizeBytes: part.end }
-    for (let at = part.from; at.position < part.end; ) {
+    for (let at = part.from; at.position < part.end;) {
       const { bytes, next } = await readVerified(sourceOf(context, run), run, at, READ_BYTES)
       yield bytes
       release(bytes)

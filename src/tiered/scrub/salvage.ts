@@ -64,7 +64,7 @@ export async function salvage(context: TieringContext, wreck: Wreck, filler?: Fi
 
 async function addIntact(context: TieringContext, segment: RemoteSegment, plan: Plan): Promise<void> {
   const source = sourceOf(context, segment)
-  for (let at = { offset: segment.startOffset, position: 0 }; at.position < segment.sizeBytes; ) {
+  for (let at = { offset: segment.startOffset, position: 0 }; at.position < segment.sizeBytes;) {
     const read = await unlessLost(readVerified(source, segment, at, plan.isAfterDamage ? 1 : READ_BYTES))
     if (read === undefined) {
       plan.isAfterDamage = true

@@ -26,7 +26,7 @@ export async function verifySegment(
   if (ports.store.addManifest === undefined) await ports.store.describe(segment)
   await loadSnapshot(ports, segment)
   if (!segment.txnIndexEmpty) await loadTxnIndex(ports, segment)
-  for (let at = { offset: segment.startOffset, position: 0 }; at.position < segment.sizeBytes; ) {
+  for (let at = { offset: segment.startOffset, position: 0 }; at.position < segment.sizeBytes;) {
     const { bytes, next } = await readVerified(sourceOf(ports, segment), segment, at, READ_BYTES)
     onBytes(bytes.length)
     release(bytes)

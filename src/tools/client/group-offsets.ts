@@ -99,7 +99,7 @@ export async function* offsetsInParts(
   type: string,
   groupIds: readonly string[],
 ): AsyncGenerator<GroupOffsets> {
-  for (let [start, size] = [0, FIRST_PART_GROUPS]; start < groupIds.length; ) {
+  for (let [start, size] = [0, FIRST_PART_GROUPS]; start < groupIds.length;) {
     const endTurn = start > 0 ? await takeTurn(client) : undefined
     const groups = await offsetsOfGroups(coordinator, type, groupIds.slice(start, start + size)).finally(endTurn)
     const largest = Math.max(1, ...groups.map(({ offsets }) => offsets.length))

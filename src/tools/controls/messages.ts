@@ -36,7 +36,7 @@ export async function* committedPages(ranges: readonly LogRange[]): AsyncGenerat
   const cursors = all.filter(({ record }) => record !== undefined).sort(latestFirst)
   while (cursors.length > 0) {
     const page: StoredMessage[] = []
-    for (let bytes = 0; cursors.length > 0 && page.length < PAGE.records && bytes < PAGE.bytes; ) {
+    for (let bytes = 0; cursors.length > 0 && page.length < PAGE.records && bytes < PAGE.bytes;) {
       const cursor = cursors.pop()!
       page.push(messageOf(cursor.partition, cursor.record!))
       bytes += bytesOf(cursor.record!)
@@ -157,7 +157,7 @@ export async function* committedBatches(
   { from = 0, upTo: end = Infinity, readBytes = READ_BYTES, aborted = false } = {},
 ): AsyncGenerator<BatchView, void, void> {
   const upTo = Math.min(end, log.lastStableOffset())
-  for (let offset = from; ; ) {
+  for (let offset = from; ;) {
     // Skip ahead to the log start offset, since retention may have deleted records since the previous read.
     offset = Math.max(offset, log.logStartOffset)
     if (offset >= upTo) break

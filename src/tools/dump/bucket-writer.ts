@@ -65,7 +65,7 @@ export class BucketWriter implements DumpOutput {
     await Promise.all(this.#uploads)
     try {
       if (this.#written.delete(MANIFEST_FILE)) await this.#store.delete(MANIFEST_FILE)
-      for (const keys = [...this.#written.keys()]; keys.length > 0; ) {
+      for (const keys = [...this.#written.keys()]; keys.length > 0;) {
         onProgress(keys.length)
         await Promise.all(keys.splice(-MAX_DELETIONS).map((key) => this.#store.delete(key)))
       }

@@ -112,7 +112,7 @@ async function* readSegment(source: DumpSource, key: string, segment: DumpedSegm
   try {
     if (size !== segment.bytes) throw new Error(`it has ${size} bytes, but the manifest says ${segment.bytes}`)
     let crc = 0
-    for (let position = 0, wanted = READ_BYTES; position < size; ) {
+    for (let position = 0, wanted = READ_BYTES; position < size;) {
       const buffer = Buffer.allocUnsafeSlow(Math.min(wanted, size - position))
       const bytesRead = await file.read(position, buffer)
       const chunk = [...batches(buffer, 0, bytesRead)]

@@ -12,7 +12,7 @@ export function exactText(bytes: Uint8Array | null): string | null {
   const plain = buffer.toString()
   if (!plain.includes('\ufffd')) return plain
   let [text, start] = ['', 0]
-  for (let at = 0; at < buffer.length; ) {
+  for (let at = 0; at < buffer.length;) {
     const first = buffer[at]!
     const isBegun = first >= 0xc2 && (buffer[at + 1]! & 0xc0) === 0x80
     if (first < 0x80 || (isBegun && isUtf8(buffer.subarray(at, at + lengthOf(first))))) at += lengthOf(first)

@@ -21,7 +21,7 @@ t.test('only whole batches count as sent, in a range of a file and in pieces tha
       const options = { offset: at % sizes.length, maxBytes, upTo: sizes.length, minOneBatch: true }
       const bytes = Buffer.concat((await world.log.read(options)).records)
       let next = options.offset
-      for (let left = bytes.length; left >= lengths[next]!; ) left -= lengths[next++]!
+      for (let left = bytes.length; left >= lengths[next]!;) left -= lengths[next++]!
       const pieces = Array.from({ length: Math.ceil(bytes.length / pieceBytes) }, (_, index) =>
         bytes.subarray(index * pieceBytes, (index + 1) * pieceBytes),
       )

@@ -25,9 +25,7 @@ t.test(
 )
 
 type Action =
-  | { do: 'set'; key: string; value: number }
-  | { do: 'delete'; key: string }
-  | { do: 'begin' | 'commit' | 'revert' }
+  { do: 'set'; key: string; value: number } | { do: 'delete'; key: string } | { do: 'begin' | 'commit' | 'revert' }
 
 const action: fc.Arbitrary<Action> = fc.oneof(
   {

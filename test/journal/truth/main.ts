@@ -1,4 +1,4 @@
-// Holds `trace` against real consumers for many seeds. On Node 24:
+// Holds `trace` against real consumers for many seeds.
 //   node test/journal/truth/main.ts --seed 1 --seeds 200 --jobs 6
 import { parseArgs } from 'node:util'
 import { counts, playSeeds } from './play.ts'

@@ -77,7 +77,7 @@ t.test('a scan reads a segment into two buffers, and shows each batch intact, al
   const bounds = { sizeBytes: bytes.length, baseOffset: 0, slabs: new SlabPool({ poison: true }) }
   const scan = scanSegment(bounds, (batch) => seen.push(batch.verifyCrc() ? batch.baseOffset : -1))
   const buffers = new Set<ArrayBufferLike>()
-  for (let step = scan.next(); !step.done; ) {
+  for (let step = scan.next(); !step.done;) {
     const into = bufferFor(step.value)
     if (into.length === 2 ** 20) buffers.add(into.buffer)
     step = scan.next(into.subarray(0, bytes.copy(into, 0, step.value.position)))

@@ -1,5 +1,4 @@
-// These tests are skipped before Node 22.15, where node:zlib has no zstd. The CI script .ci/run therefore also runs
-// this file with Node 24.
+// These tests are skipped before Node 22.15, where node:zlib has no zstd.
 import { execFileSync } from 'node:child_process'
 import * as zlib from 'node:zlib'
 import t from 'tap'

@@ -58,7 +58,7 @@ function folders(disk: MemoryDisk): string[] {
 async function values(w: World): Promise<string[]> {
   const found: string[] = []
   const { log } = w.partition('t')
-  for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {
+  for (let offset = log.logStartOffset; offset < log.logEndOffset;) {
     const { records } = await log.read({ offset, maxBytes: 1 << 20, upTo: log.logEndOffset, minOneBatch: true })
     for (const stored of batches(Buffer.concat(records))) {
       if (stored.baseOffset !== offset) throw new Error(`expected a batch at ${offset}, got ${stored.baseOffset}`)
@@ -132,7 +132,7 @@ t.test(
     w.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
     t.equal(move(w, 'c'), ErrorCode.NONE)
     const appended = []
-    for (let next = 200; next < 400; ) {
+    for (let next = 200; next < 400;) {
       for (let i = 0; i < 4; i++) appended.push(w.append([{ records: batch([`value ${next++}`.padEnd(100)]) }]))
       w.time.advance(1)
       await Promise.resolve()

@@ -64,7 +64,7 @@ export class StoreChecker implements Checker {
         () => stem,
       )
     for (const key of this.#foreign) must(objects.has(key), 'a foreign object is deleted', () => key)
-    for (let offset = this.log.start; offset < this.#offloadedEnd; ) {
+    for (let offset = this.log.start; offset < this.#offloadedEnd;) {
       const holder = complete.find(({ start, end }) => start <= offset && offset < end)
       must(holder !== undefined, 'a record is neither on the disk nor in the store', () => `offset ${offset}`)
       offset = holder.end

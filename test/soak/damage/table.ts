@@ -54,7 +54,7 @@ function intactValues(file: string): string[] {
   const scan = scanSegment({ sizeBytes: bytes.length, baseOffset: offsetOfFile(basename(file))! }, (batch) => {
     for (const { value } of readRecords(batch)) values.push(String(value))
   })
-  for (let step = scan.next(); !step.done; )
+  for (let step = scan.next(); !step.done;)
     step = scan.next(bytes.subarray(step.value.position, step.value.position + step.value.length))
   return values
 }

@@ -33,7 +33,7 @@ export async function readBack(client: ClusterClient, index: number, writers: re
 
 async function* committedBatches(client: ClusterClient, index: number): AsyncGenerator<BatchView> {
   const deadlineMs = performance.now() + PATIENCE_MS
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const { records, abortedTransactions, highWatermark } = await succeeded('Fetch', () => fetch(client, index, offset))
     const ahead = (abortedTransactions ?? []).toSorted((one, other) => one.firstOffset - other.firstOffset)
     const aborting = new Set<number>()

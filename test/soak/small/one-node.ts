@@ -91,7 +91,7 @@ export const refusal = (): Promise<Outcome> =>
 /** Returns the number of partitions of each new topic. */
 export async function createUntilRefused(node: SmallNode): Promise<Map<string, number>> {
   const topics = new Map<string, number>()
-  for (let size = 2048; size >= 1; ) {
+  for (let size = 2048; size >= 1;) {
     const name = `wide-${topics.size}`
     if ((await node.tryToCreate(name, size)).errorCode === ErrorCode.NONE) topics.set(name, size)
     else size >>= 1

@@ -34,7 +34,7 @@ function changeClaims(
 /** Returns what a dump has: the batches of the topic, but not these aborted ones. */
 async function batchesIn(topic: TieredTopic, aborted: readonly number[] = []): Promise<Buffer[]> {
   const all: Buffer[] = []
-  for (let offset = 0; offset < topic.log.logEndOffset; ) {
+  for (let offset = 0; offset < topic.log.logEndOffset;) {
     for (const { bytes, baseOffset, nextOffset } of batches((await topic.cluster.fetch(1, offset)).records!)) {
       if (!aborted.includes(baseOffset)) all.push(Buffer.from(bytes))
       offset = nextOffset

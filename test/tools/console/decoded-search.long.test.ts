@@ -156,7 +156,7 @@ t.test(
     for (const criteria of [{ where: 'cents = 1' }, { text: 'SHIPPED' }])
       for (const from of ['oldest', 'newest']) {
         const total = { matches: 0, undecoded: 0 }
-        for (let cursor: string | null | undefined; cursor !== null; ) {
+        for (let cursor: string | null | undefined; cursor !== null;) {
           const found: Found = await search('mixed', { ...criteria, from, cursor, limit: 2 })
           total.matches += found.records.length
           total.undecoded += found.undecoded.count

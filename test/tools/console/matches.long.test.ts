@@ -90,7 +90,7 @@ t.test(
         const { id, keys, keyless, split } = await latestOf(name)
         await broker.produce(name, [{ key: 'later', value: '1' }])
         const shown: string[] = []
-        for (let cursor: string | null | undefined; cursor !== null; ) {
+        for (let cursor: string | null | undefined; cursor !== null;) {
           const found: Found = await post(`topics/${name}/search`, { latest: id, from, limit: 3, cursor })
           shown.push(
             ...found.records.map(

@@ -17,7 +17,7 @@ const textOf = ({ value }: ShownRecord) => Buffer.from(value!.base64, 'base64').
 async function searchAll(topic: string, criteria: object) {
   const records: ShownRecord[] = []
   let searched = 0
-  for (let cursor: string | null | undefined; cursor !== null; ) {
+  for (let cursor: string | null | undefined; cursor !== null;) {
     const found: Found = await post(`topics/${topic}/search`, { ...criteria, cursor })
     records.push(...found.records)
     searched += found.searched

@@ -108,7 +108,7 @@ export class DirectoryStore implements ObjectStore {
     const look = <T>(work: () => Promise<T>) => this.#step(this.#reads, `list ${dir}`, () => this.#ifExists(work))
     const seen = new Set<string>()
     // A file that vanishes may have a successor. Without a second look, a listing could miss all leases of a running owner.
-    for (let hasVanished = true; hasVanished; ) {
+    for (let hasVanished = true; hasVanished;) {
       hasVanished = false
       for (const name of (await look(() => readdir(dir))) ?? []) {
         if (name.endsWith(UNFINISHED) || seen.has(name)) continue
@@ -246,7 +246,7 @@ async function withFile<T>(path: string, flags: string, use: (file: FileHandle) 
 }
 
 async function writeAt(file: FileHandle, position: number, chunk: Uint8Array, sync: boolean): Promise<void> {
-  for (let done = 0; done < chunk.length; )
+  for (let done = 0; done < chunk.length;)
     done += (await file.write(chunk, done, chunk.length - done, position + done)).bytesWritten
   if (sync) await file.datasync()
 }

@@ -60,7 +60,7 @@ export class S3Upload {
     try {
       let part = await this.#beginPart()
       for await (const chunk of content) {
-        for (let done = 0; done < chunk.length; ) {
+        for (let done = 0; done < chunk.length;) {
           if (part.bytes === part.buffer.length) {
             await this.#startSending(part)
             part = await this.#beginPart()

@@ -113,7 +113,7 @@ export class TopicLists {
 /** Returns whether a sorted list of topic names contains `topic`. */
 export function listHas(names: TopicList, topic: string): boolean {
   let low = 0
-  for (let high = names.length; low < high; ) {
+  for (let high = names.length; low < high;) {
     const middle = (low + high) >>> 1
     if (names[middle]! < topic) low = middle + 1
     else high = middle

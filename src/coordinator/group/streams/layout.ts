@@ -119,7 +119,7 @@ function repartitionCounts(subtopologies: readonly Subtopology[], existing: Coun
   const failure = 'Failed to compute number of partitions for all repartition topics'
   // Resolve the partition counts in several passes, because a subtopology may depend on an upstream subtopology that
   // has not been resolved yet.
-  for (let waiting = subtopologies; waiting.length > 0; ) {
+  for (let waiting = subtopologies; waiting.length > 0;) {
     const rest = waiting.filter((subtopology) => !decide(subtopology))
     if (rest.length === waiting.length) {
       return invalid(`${failure}. There may be loops in the topology that cannot be resolved.`)

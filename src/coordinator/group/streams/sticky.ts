@@ -226,7 +226,7 @@ class Placement {
 function moveBack<T>(items: T[], place: number, order: (one: T, other: T) => number): void {
   const item = items[place]!
   let low = place + 1
-  for (let high = items.length; low < high; ) {
+  for (let high = items.length; low < high;) {
     const middle = (low + high) >>> 1
     if (order(items[middle]!, item) <= 0) low = middle + 1
     else high = middle

@@ -19,7 +19,7 @@ async function sampleLoop(): ReturnType<Sample> {
 
 /** Resolves when clients leave the event loop mostly idle, or have kept it busy for 10 seconds. */
 export async function lull(sample: Sample = sampleLoop): Promise<void> {
-  for (let waitedMs = 0; waitedMs < MAX_WAIT_MS; ) {
+  for (let waitedMs = 0; waitedMs < MAX_WAIT_MS;) {
     const { workMs, totalMs } = await sample()
     if (workMs <= BUSY_SHARE * totalMs) return
     waitedMs += totalMs

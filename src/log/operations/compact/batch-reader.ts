@@ -83,7 +83,7 @@ export class BatchReader {
       let at = from <= baseOffset ? 0 : ((await segment.readAsync(segment.locate(from)))?.position ?? writtenBytes)
       this.ensureUnchanged()
       // Damage that is known here holds no offsets of the log, like the zeros at the end of a preallocated file.
-      for (at = segment.damage.intactFrom(at); at < writtenBytes; ) {
+      for (at = segment.damage.intactFrom(at); at < writtenBytes;) {
         const checks = ReadChecks.of(this.#log, segment, at, baseOffset)
         if (!(await this.#readIntact(segment, at, checks, visit, write))) return false
         at = segment.damage.intactFrom(checks.end)
@@ -105,7 +105,7 @@ export class BatchReader {
     write: () => number,
   ): Promise<boolean> {
     const { end } = checks
-    for (let at = position; at < end; ) {
+    for (let at = position; at < end;) {
       // The pool must be able to keep the buffer for the next read.
       const length =
         Math.min(READ_BYTES * this.#adjustUrgency(), this.#log.environment.memory.limitOf('freeBuffers') / 2) >>> 0
@@ -182,7 +182,7 @@ function* visitBatches(
   visit: (batch: BatchView) => Steps<boolean>,
 ): Steps<number | undefined> {
   let at = 0
-  for (let batch = headerAt(window, 0); batch !== undefined && batch.end <= window.length; ) {
+  for (let batch = headerAt(window, 0); batch !== undefined && batch.end <= window.length;) {
     checks.header(batch, position + at)
     checks.content(batch, position + at)
     if (!(yield* visit(batch))) return undefined

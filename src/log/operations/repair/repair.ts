@@ -217,7 +217,7 @@ export class Repair {
     const order = source.readReference === undefined ? [...damaged] : this.#wholeLog(damaged)
     await flusher.flush(log.segments.active.baseOffset)
     for (const first of order) {
-      for (let segment: Segment | undefined = first; segment !== undefined; )
+      for (let segment: Segment | undefined = first; segment !== undefined;)
         segment = await new SegmentRepair(this.#parts, segment, source, job).run()
     }
     await flusher.flushNames()

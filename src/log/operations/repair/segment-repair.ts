@@ -141,7 +141,7 @@ export class SegmentRepair {
     target.removeLeftovers()
     target.create()
     const fullBytes = Math.max(segmentBytes(this.#log.config), old.sizeBytes + 1)
-    for (let offset = old.baseOffset; offset < end; ) {
+    for (let offset = old.baseOffset; offset < end;) {
       offset = Math.max(offset, this.#log.logStartOffset)
       if (offset >= end) break
       const stretch = old.damage.stretches.find((one) => one.start <= offset && offset < one.end)

@@ -23,7 +23,7 @@ export async function scrubLog(log: Log, from: number, options: LogScrubOptions)
   const aborts = new AbortChecks()
   const end = log.logEndOffset
   let previous: Segment | undefined
-  for (let offset = from; offset <= end && !log.isClosed; ) {
+  for (let offset = from; offset <= end && !log.isClosed;) {
     const wanted = Math.max(offset, log.logStartOffset)
     const index = Math.max(
       0,

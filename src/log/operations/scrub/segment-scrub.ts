@@ -191,7 +191,7 @@ export class SegmentScrub {
   /** The next window is read while one is verified. No file is held during a pause, so the log can rename its files. */
   async #read(reading: Reading<void>): Promise<void> {
     let ahead: Window | undefined
-    for (let step = reading.next(); !step.done; ) {
+    for (let step = reading.next(); !step.done;) {
       const { position, length } = step.value
       await this.#countTo(position + length)
       const window = ahead?.position === position && ahead.length >= length ? ahead : this.#startRead(position, length)

@@ -91,7 +91,7 @@ export class Retention {
     if (limit < 0) return () => false
     const { all } = this.#log.segments
     let firstKept = all.length
-    for (let kept = 0; kept < limit && firstKept > 0; ) kept += all[--firstKept]!.sizeBytes
+    for (let kept = 0; kept < limit && firstKept > 0;) kept += all[--firstKept]!.sizeBytes
     const keptFrom = all[firstKept]?.baseOffset ?? Number.POSITIVE_INFINITY
     return (segment) => segment.baseOffset < keptFrom
   }

@@ -166,7 +166,7 @@ export class LogTruncation {
   *#cutWholeSegments(offset: number): DiskWork {
     const { segments, environment } = this.#log
     const perCut = environment.limits?.segmentsPerCut ?? SEGMENTS_PER_CUT
-    for (let index = segments.count - perCut; (segments.all[index - 1]?.baseOffset ?? 0) > offset; ) {
+    for (let index = segments.count - perCut; (segments.all[index - 1]?.baseOffset ?? 0) > offset;) {
       yield* this.#cutBetween(segments.all[index - 1]!, segments.all[index]!, offset)
       index = Math.min(index - 1, segments.count - perCut)
       yield
@@ -233,7 +233,7 @@ export class LogTruncation {
   ): DiskWork<{ cut: SegmentCut; producers?: ProducerState }> {
     const { log, examiner, hasProducers } = this.#parts
     yield* examiner.read(segment, () => segment.locate(offset - 1))
-    for (let replayedTo = -1; ; ) {
+    for (let replayedTo = -1; ;) {
       const cut = yield* examiner.read(segment, () => planCut(segment, offset))
       if (cut.endOffset === replayedTo) return { cut, producers }
       if (!hasProducers) return { cut }

@@ -260,7 +260,7 @@ export class Recorder implements Recording {
       ...this.#rules.fed,
       ...history.effects.keys(),
     ])
-      for (let index = 0; !history.isFull && history.find(topic, undefined, index) !== undefined; ) index++
+      for (let index = 0; !history.isFull && history.find(topic, undefined, index) !== undefined;) index++
     for (const partition of history.partitions) {
       const leader = history.leaderOf(partition)
       if (leader === undefined) continue

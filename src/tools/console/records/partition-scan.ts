@@ -143,7 +143,7 @@ export class PartitionScan {
     let batches: ReadBatch[] = []
     let start = Math.max(this.low, this.high - this.#window)
     let bytes = 0
-    for (let next = start; next < this.high; ) {
+    for (let next = start; next < this.high;) {
       // The cursor does not keep the size of the window. If the step ended here, each request could end here again.
       if (bytes > MAX_WINDOW_BYTES) {
         start = this.high - Math.ceil((this.high - next) / 2)

@@ -39,7 +39,7 @@ export interface ReportSources extends GroupSources, MessageSources {
 }
 
 /** What a fixture knows beyond the broker, or has found out after the test. */
-export interface Additions {
+interface Additions {
   readonly causes?: readonly string[]
   readonly outputs?: readonly { readonly name: string; readonly output: string }[]
 }

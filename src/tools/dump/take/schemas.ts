@@ -75,7 +75,7 @@ export async function readSchemas(
   const asked = new Set<string>()
   const keyOf = ({ subject, version }: VersionName) => `${subject} version ${version}`
   const listed = names === undefined ? await allVersions(registry) : await versionsNamed(registry, names, warn)
-  for (let wanted = listed; wanted.length > 0; ) {
+  for (let wanted = listed; wanted.length > 0;) {
     const distinct = wanted.filter((name) => !asked.has(keyOf(name)) && asked.add(keyOf(name)))
     const found = await fewAtOnce(distinct, (name) => readVersion(registry, name))
     for (const version of found) versions.set(keyOf(version), version)

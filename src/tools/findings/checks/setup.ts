@@ -61,7 +61,7 @@ export async function unreachableVoters({ client, state, reporting }: Survey): P
   const failing = async (ids: readonly number[]) => (await Promise.all(ids.map(probe))).flat()
   let suspects = await failing(state.voters.filter((id) => !state.down.includes(id)))
   const { clock } = client.system
-  for (const endMs = clock.monotonicMs() + NEW_ADDRESS_MS; suspects.length > 0 && clock.monotonicMs() < endMs; ) {
+  for (const endMs = clock.monotonicMs() + NEW_ADDRESS_MS; suspects.length > 0 && clock.monotonicMs() < endMs;) {
     // A voter that has just stopped is not known to be down yet.
     const { caughtUp, currentVoters } = await liveQuorum(client)
     const running = idsOf(currentVoters.filter((voter) => caughtUp.includes(voter)))

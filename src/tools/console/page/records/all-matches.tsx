@@ -17,7 +17,7 @@ async function walk(
   onStep: (totals: Totals, lines: string) => void,
 ) {
   let totals = NOTHING
-  for (let cursor: string | null | undefined; cursor !== null; ) {
+  for (let cursor: string | null | undefined; cursor !== null;) {
     const step: Matches = await call('POST', topicPath(topic.name, '/matches'), { ...scope, cursor }, signal)
     if (step.leftOut.length > 0) throw new Error(step.problems[0] ?? `Partition ${step.leftOut[0]} could not be read.`)
     totals = {

@@ -46,7 +46,7 @@ function commonLines(one: readonly string[], other: readonly string[]): (readonl
   for (let i = one.length - 1; i >= start; i--)
     for (let j = other.length - 1; j >= start; j--)
       lengths[at(i, j)] = one[i] === other[j] ? after(i + 1, j + 1) + 1 : Math.max(after(i + 1, j), after(i, j + 1))
-  for (let [i, j] = [start, start]; i < one.length && j < other.length; ) {
+  for (let [i, j] = [start, start]; i < one.length && j < other.length;) {
     if (one[i] === other[j]) common.push([i++, j++])
     else if (after(i + 1, j) >= after(i, j + 1)) i++
     else j++
