@@ -84,7 +84,7 @@ export function resolvePackage(packageName: string): string {
  * broker's disk abstraction, just as `import` does.
  */
 export function readPackageFile(path: string): Buffer {
-  return require('node:fs').readFileSync(path)
+  return process.getBuiltinModule('node:fs').readFileSync(path)
 }
 
 /** Returns a Buffer that shares the memory of `bytes`. */

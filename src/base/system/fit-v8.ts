@@ -1,4 +1,3 @@
-import { createRequire } from 'node:module'
 import { defaultOldSpaceBytes } from './heap.ts'
 import { limitYoungGeneration } from './young-generation.ts'
 
@@ -17,7 +16,7 @@ export function fitV8(memoryBytes: number): void {
   if (flags.length > 0) {
     // bin/load-program.js stores the compile cache now, while it still fits the flags of the next start.
     ;(process as NodeJS.EventEmitter).emit('odradek:v8-flags')
-    const v8 = createRequire(import.meta.url)('node:v8') as typeof import('node:v8')
+    const v8 = process.getBuiltinModule('node:v8')
     for (const flag of flags) v8.setFlagsFromString(flag)
   }
   limitYoungGeneration(memoryBytes)

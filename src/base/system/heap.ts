@@ -1,4 +1,3 @@
-import { createRequire } from 'node:module'
 import { totalmem } from 'node:os'
 import { MIB } from '../byte-size.ts'
 
@@ -16,9 +15,8 @@ let limitBytes: number | undefined
  */
 export function heapLimitBytes(): number {
   if (limitBytes === undefined) {
-    const load = createRequire(import.meta.url)
-    const { getHeapStatistics } = load('node:v8') as typeof import('node:v8')
-    const { resourceLimits } = load('node:worker_threads') as typeof import('node:worker_threads')
+    const { getHeapStatistics } = process.getBuiltinModule('node:v8')
+    const { resourceLimits } = process.getBuiltinModule('node:worker_threads')
     limitBytes = oldGenerationBytes(getHeapStatistics().heap_size_limit, resourceLimits.maxOldGenerationSizeMb)
   }
   return limitBytes

@@ -1,4 +1,3 @@
-import { createRequire } from 'node:module'
 import { chosenOldSpaceBytes, hasSemiSpaceFlag } from './heap.ts'
 
 /** V8's own limit up to Node 22. Node 24 allows 64 MiB, which adds 80 MiB to a node that has loaded many partitions. */
@@ -19,16 +18,15 @@ export function limitYoungGeneration(memoryBytes = Number.POSITIVE_INFINITY): vo
   const oldBytes = chosenOldSpaceBytes() ?? Number.POSITIVE_INFINITY
   const maxBytes = Math.min(PART_OF_OLD_SPACE * oldBytes, PART_OF_MEMORY * memoryBytes, MAX_SEMI_SPACE_BYTES)
   if (maxBytes === MAX_SEMI_SPACE_BYTES && Number.parseInt(process.versions.node, 10) <= 22) return
-  const load = createRequire(import.meta.url)
   let v8: typeof import('node:v8') | undefined
-  const { PerformanceObserver } = load('node:perf_hooks') as typeof import('node:perf_hooks')
+  const { PerformanceObserver } = process.getBuiltinModule('node:perf_hooks')
   const events: NodeJS.EventEmitter = process
   let factor = 2
   // V8 shrinks an idle semi-space, which must then be allowed to grow again.
   new PerformanceObserver(() => {
     // Loading the module would slow a plain start.
     if (v8 === undefined && process.memoryUsage().heapTotal < 2 * maxBytes) return
-    v8 ??= load('node:v8') as typeof import('node:v8')
+    v8 ??= process.getBuiltinModule('node:v8')
     const space = v8.getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')
     const wanted = space && 2 * (space.space_used_size + space.space_available_size) > maxBytes ? 1 : 2
     if (wanted === factor) return
