@@ -10,7 +10,14 @@ const OWN_DATA = /has records, and no fixture has created it/
 const PASSES = undefined
 
 function reportsOfPytest(args) {
-  const result = pytest(['-W', 'error', ...args, 'test_reports.py'])
+  const result = pytest([
+    '-W',
+    'error',
+    '-o',
+    'asyncio_default_fixture_loop_scope=function',
+    ...args,
+    'test_reports.py',
+  ])
   assertResults(result, [REPORT, REPORT, PASSES, NO_REPORT, NO_REPORT, REPORT, REPORT, REPORT, PASSES, PASSES, PASSES])
   const summary = result.stdout.split('odradek warnings')[1] ?? result.stdout
   assert.match(summary, /^wait_for_idle has checked no group.*\n {2}in .*::test_proves_nothing/m)

@@ -13,6 +13,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { eventually } from '../../lib/runner.js'
 
 const { CLONE, ALL_EXAMPLES } = process.env
+// Getting started names this warning of kafkajs, and the other pages leave it out.
+process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} --disable-warning=TimeoutNegativeWarning`
 const WITHIN_MS = 120_000
 const STARTS_BROKER = /^(npm start|npx odradek (start|--))/
 /** A node of a cluster runs beside the others, and is ready only with them. */

@@ -365,6 +365,7 @@ def test_topics_have_options_and_a_field_takes_bytes(tmp_path):
                 broker.produce("orders", [bytes(500)])
 
 
+@pytest.mark.filterwarnings("ignore:This process .* is multi-threaded:DeprecationWarning")
 def test_a_broker_with_seed_and_token_stops_beside_a_forked_process(tmp_path, monkeypatch):
     monkeypatch.setenv("KAFKA_LOG_DIRS", str(tmp_path / "other"))
     seed = tmp_path / "my orders.jsonl"

@@ -87,7 +87,8 @@ function checkRunner(runner, cwd) {
 }
 
 function checkTypes(cwd) {
-  const options = '--noEmit --strict --skipLibCheck --module nodenext --target es2022 --types node'.split(' ')
+  const options =
+    '--ignoreConfig --noEmit --strict --skipLibCheck --module nodenext --target es2022 --types node'.split(' ')
   cpSync(join(cwd, 'types.ts'), join(cwd, 'types.mts'))
   const { status, stdout } = spawnSync(process.execPath, [bin('typescript/bin/tsc'), ...options, 'types.mts'], {
     cwd,

@@ -20,13 +20,15 @@ t.test('the young generation stops growing at a sixteenth of a small heap, and a
   const script = `import(${JSON.stringify(new URL('young-generation.js', MODULE))}).then(async (young) => {
     young.limitYoungGeneration()
     const kept = []
-    let most = 0
+    // V8 may exceed the size of the space for a moment, while a collection is pending.
+    let size = Infinity
     for (let turn = 0; turn < 2000; turn++) {
       kept[turn % 200] = new Array(8000).fill(turn)
       await new Promise(setImmediate)
-      most = Math.max(most, v8.getHeapSpaceStatistics().find((one) => one.space_name === 'new_space').space_used_size)
+      const space = v8.getHeapSpaceStatistics().find((one) => one.space_name === 'new_space')
+      if (turn > 1500) size = Math.min(size, space.space_used_size + space.space_available_size)
     }
-    console.log(String(Math.round(most / 2 ** 20)))
+    console.log(String(Math.round(size / 2 ** 20)))
   })`
   t.match(limitMib(['--max-old-space-size=64'], '', script), /^[34]$/)
   t.match(limitMib([], '', script), /^1[56]$/)
