@@ -19,10 +19,8 @@ const ONLY_ODRADEK_LOADS = [
   'openssl-ed448-pem',
   'unordered-pem',
   'ignored-key-password-p12',
-  'non-ascii-password-p12',
   'traditional-pem',
   'traditional-aes-pem',
-  'pbes2-pem',
   'scrypt-pem',
 ]
 /** The key stores for which Odradek does not send clients the same certificates as Apache Kafka does. */
