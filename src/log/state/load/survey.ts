@@ -366,6 +366,8 @@ export class Survey {
    */
   #endsLog(segment: Segment, valid: ValidEnd, laterCount: number): boolean {
     if (this.facts.lastWriter === 'others' || this.hasForeignFiles || !this.unsyncedMarks?.has(segment)) return false
+    // It has no file that could be torn.
+    if (segment === this.madeUp) return false
     const freeBytes = knownSpace(this.home.disk, this.home.dir)?.usableBytes ?? NONE
     return freeBytes >= laterCount * ENTRY_BYTES && this.#isTorn(segment, valid)
   }
