@@ -216,12 +216,24 @@ export class Repair {
     this.#parts.onUncompacted()
     const order = source.readReference === undefined ? [...damaged] : this.#wholeLog(damaged)
     await flusher.flush(log.segments.active.baseOffset)
-    for (const first of order) {
-      for (let segment: Segment | undefined = first; segment !== undefined;)
-        segment = await new SegmentRepair(this.#parts, segment, source, job).run()
+    const { clock } = log.environment
+    const startMs = clock.monotonicMs()
+    await this.#rewriteAll(order, source, job)
+    // The other replica may since have removed a tombstone whose value was copied before. From the newest segment to the
+    // oldest that cannot happen, since a value goes before its tombstone.
+    if (source.readReference !== undefined && clock.monotonicMs() - startMs > log.config['delete.retention.ms'] / 2) {
+      this.#ensureRoom(log.segments.all)
+      await this.#rewriteAll(this.#wholeLog(new Set()).toReversed(), source, job)
     }
     await flusher.flushNames()
     if (!log.isClosed) log.damageChanged()
+  }
+
+  async #rewriteAll(segments: readonly Segment[], source: CopySource, job: Job): Promise<void> {
+    for (const first of segments) {
+      for (let segment: Segment | undefined = first; segment !== undefined;)
+        segment = await new SegmentRepair(this.#parts, segment, source, job).run()
+    }
   }
 
   #ensureRoom(segments: readonly Segment[]): void {
