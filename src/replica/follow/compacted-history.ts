@@ -11,6 +11,8 @@ import type { Partition } from '../partition.ts'
 import type { PeerReader } from '../repair/peer-reader.ts'
 
 const READ_BYTES = 1024 * 1024
+/** Compaction changes none of these. */
+const KEPT_FIELDS = ['baseOffset', 'nextOffset', 'producerId', 'producerEpoch', 'baseSequence', 'isControl'] as const
 
 export interface Overlap {
   /** The logs are known to be the same below this offset. */
@@ -59,7 +61,7 @@ function compareAll(log: Log, ours: readonly BatchView[], theirs: readonly Batch
 function compareBatch(log: Log, own: BatchView | undefined, other: BatchView): 'same' | 'other' | undefined {
   if (other.nextOffset > log.logEndOffset) return 'other'
   if (own === undefined || own.baseOffset >= other.nextOffset) return undefined
-  if (own.baseOffset !== other.baseOffset || own.nextOffset !== other.nextOffset) return 'other'
+  if (KEPT_FIELDS.some((field) => own[field] !== other[field])) return 'other'
   if (own.crc === other.crc) return 'same'
   return [own, other].every((batch) => fingerprintOf(batch, log).kind === 'records') ? 'other' : undefined
 }

@@ -134,12 +134,13 @@ t.test('a follower truncates nothing without a verified batch that differs', asy
 })
 
 t.test('compacted logs are compared by the batches that both still have', async (t) => {
-  /** Each word is a batch, and each letter an offset. Compaction has removed the records at the dots. */
+  /** Each word is a batch, and each letter an offset. Compaction has removed the records at the dots. An X has another producer. */
   const logOf = (text: string): BatchView[] => {
     let end = 0
     return text.split(' ').flatMap((word) => {
       const values = [...word].filter((value) => value !== '.')
-      const bytes = batch(values, { baseOffset: end, lastOffsetDelta: word.length - 1, leaderEpoch: 0 })
+      const producer = word.includes('X') && { producerId: 7, producerEpoch: 0, baseSequence: 0 }
+      const bytes = batch(values, { baseOffset: end, lastOffsetDelta: word.length - 1, leaderEpoch: 0, ...producer })
       end += word.length
       return values.length > 0 ? BatchView.at(bytes) : []
     })
@@ -154,6 +155,8 @@ t.test('compacted logs are compared by the batches that both still have', async 
     ['ab cd ef', 'ab C .. F. G', 2],
     ['ab cd ef', '.. C .. F G', 0],
     ['ab cd ef', 'ab C. EF G', 2],
+    ['ab cd e.', 'ab cd X. G', 4],
+    ['ab cd Xf', 'ab cd X. g', undefined],
   ]
   for (const [own, leader, from] of cases) {
     const { partition, peers } = await replicasOf(logOf(own), logOf(leader))
