@@ -85,17 +85,17 @@ export class TruncatedBatches {
   }
 
   /** Call it before a batch is appended. A later leader may bring replaced batches back, which no crash may forget. */
-  beforeAppend(batch: BatchView): void {
+  beforeAppend(batch: BatchView, logEndOffset: number): void {
     if (this.#ranges.length === 0 || !this.overlaps(batch.baseOffset, batch.nextOffset)) return
     const before = this.#ranges
     const isOwn = ({ epoch }: TruncatedRange) => epoch === batch.partitionLeaderEpoch
-    // What followed a replaced batch is replaced with it.
+    // What followed a replaced batch is replaced with it, and so is what lay in a gap before this batch.
     const replaces = before.some((range) => !range.isReplaced && !isOwn(range) && holds(range, batch))
     const after = before.map((range) => {
       if (isOwn(range)) return holds(range, batch) ? { ...range, from: batch.nextOffset, isReplaced: false } : range
       return range.isReplaced || !replaces || range.to <= batch.baseOffset
         ? range
-        : { ...range, from: Math.max(range.from, batch.baseOffset), isReplaced: true }
+        : { ...range, from: Math.max(range.from, logEndOffset), isReplaced: true }
     })
     const changed = before.filter(({ isReplaced }, index) => isReplaced !== after[index]!.isReplaced)
     this.#ranges = after.filter(({ from, to }) => from < to)

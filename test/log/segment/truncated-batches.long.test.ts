@@ -205,3 +205,17 @@ t.test('the list does not count after another program has had the log', async (t
   w.open({ clean: true, lastWriter: 'others' })
   t.same([await read(w, 4), SIDE_FILES.truncations.name in w.files()], [before, false])
 })
+
+t.test('a truncated batch is refused also if the leader had a gap in its place', async (t) => {
+  const w = new LogWorld({ 'internal.segment.bytes': 4 * BATCH_BYTES })
+  fill(w, 8, 2)
+  await w.log.flush()
+  const before = w.disk.peek(FILE)
+  await w.log.truncate({ kind: 'cut', to: 5 })
+  for (const baseOffset of [6, 7, 8, 9])
+    w.log.appendAsFollower(batchOf(BATCH_BYTES, { baseOffset, leaderEpoch: 3 }), { leaderEpoch: 3 })
+  await w.log.flush()
+  w.disk.tamper(FILE, before)
+  await w.reopenClean()
+  await t.rejects(read(w, 5), { code: ErrorCode.CORRUPT_MESSAGE })
+})

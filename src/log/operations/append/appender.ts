@@ -99,7 +99,7 @@ export class Appender {
     const nowMs = environment.clock.monotonicMs()
     log.changes.note('growth')
     for (const batch of batches) {
-      log.truncated?.beforeAppend(batch)
+      log.truncated?.beforeAppend(batch, log.logEndOffset)
       const position = segment.append(batch, config['index.interval.bytes'])
       const { baseOffset, lastOffset } = batch
       const kept = tail.add(batch.bytes, baseOffset, lastOffset, segment, position, nowMs)
