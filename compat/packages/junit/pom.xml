@@ -21,6 +21,9 @@
       <releases>
         <updatePolicy>always</updatePolicy>
       </releases>
+      <snapshots>
+        <enabled>false</enabled>
+      </snapshots>
     </repository>
   </repositories>
   <dependencies>
