@@ -7,7 +7,7 @@ import { modifiedMs } from './freshness.js'
 
 const QUIET = ['--ignore-scripts', '--no-audit', '--no-fund']
 /** The devDependencies that only tests, checks and the single executable need. The others are build tools, or are bundled. */
-const TEST_TOOLS = ['@biomejs/biome', 'fast-check', 'kafkajs', 'knip', 'lz4', 'oxc-parser', 'tap', 'wabt']
+const TEST_TOOLS = ['@biomejs/biome', 'fast-check', 'kafkajs', 'knip', 'lz4', 'oxc-parser', 'postject', 'tap', 'wabt']
 
 function run(command, args, what, cwd) {
   process.stderr.write(`${what} ...\n`)

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 
 /** The release workflow reads this version, and installs it from Node's makers. */
-const NODE_VERSION = '26.15.0'
+const NODE_VERSION = '24.24.0'
 const SYSTEMS = { linux: 'linux', macos: 'darwin', windows: 'win32' }
 const DOWNLOADS = resolve('dist/node')
 

@@ -214,17 +214,10 @@ export class Repair {
     // A copy may be less compacted. Its keys must be collected again, or a tombstone would go and leave its value.
     log.compactedTo &&= log.logStartOffset
     this.#parts.onUncompacted()
-    const order = source.readReference === undefined ? [...damaged] : this.#wholeLog(damaged)
+    if (source.readReference !== undefined) log.purged(log.logEndOffset)
     await flusher.flush(log.segments.active.baseOffset)
-    const { clock } = log.environment
-    const startMs = clock.monotonicMs()
-    await this.#rewriteAll(order, source, job)
-    // The other replica may since have removed a tombstone whose value was copied before. From the newest segment to the
-    // oldest that cannot happen, since a value goes before its tombstone.
-    if (source.readReference !== undefined && clock.monotonicMs() - startMs > log.config['delete.retention.ms'] / 2) {
-      this.#ensureRoom(log.segments.all)
-      await this.#rewriteAll(this.#wholeLog(new Set()).toReversed(), source, job)
-    }
+    if (source.readReference !== undefined) await this.#rewriteIntact(damaged, source, job)
+    await this.#rewriteAll([...damaged], source, job)
     await flusher.flushNames()
     if (!log.isClosed) log.damageChanged()
   }
@@ -247,10 +240,16 @@ export class Repair {
    * or have a value whose tombstone is gone here. So a compacted log takes all closed segments from that replica. The
    * damaged ones come last: until then the log is not compacted, and a restart begins the repair again.
    */
-  #wholeLog(damaged: ReadonlySet<Segment>): Segment[] {
+  async #rewriteIntact(damaged: ReadonlySet<Segment>, source: CopySource, job: Job): Promise<void> {
     const { log } = this.#parts
-    log.purged(log.logEndOffset)
-    const closed = log.segments.from(log.logStartOffset).slice(0, -1)
-    return [...closed.filter((segment) => !damaged.has(segment)), ...damaged]
+    const { clock } = log.environment
+    const end = log.segments.active.baseOffset
+    const intact = () =>
+      log.segments.from(log.logStartOffset).filter((one) => one.baseOffset < end && !damaged.has(one))
+    const startMs = clock.monotonicMs()
+    await this.#rewriteAll(intact(), source, job)
+    // During a long stall, the other replica may have removed a tombstone whose value was copied before.
+    const wasSlow = clock.monotonicMs() - startMs > log.config['delete.retention.ms'] / 2
+    if (wasSlow && hasRoomToRepair(log, log.segments.all)) await this.#rewriteAll(intact(), source, job)
   }
 }
