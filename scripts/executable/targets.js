@@ -3,7 +3,10 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 
-/** The release workflow reads this version, and installs it from Node's makers. */
+/**
+ * The release workflow reads this version, and installs it from Node's makers. Their builds of Node 26 for Linux need
+ * libatomic, which slim systems lack.
+ */
 const NODE_VERSION = '24.24.0'
 const SYSTEMS = { linux: 'linux', macos: 'darwin', windows: 'win32' }
 const DOWNLOADS = resolve('dist/node')

@@ -57,6 +57,8 @@
       <id>boot-3.2</id>
       <properties>
         <boot.version>3.2.0</boot.version>
+        <!-- Its Spring cannot scan newer classes. -->
+        <maven.compiler.release>21</maven.compiler.release>
       </properties>
     </profile>
   </profiles>
