@@ -29,7 +29,7 @@ function launch(args, env) {
       ...(IS_ROOT && { uid: UID, gid: UID }),
     })
 
-  const options = `-r Z:${new URL('../platforms/wine-sockets.cjs', import.meta.url).pathname}`
+  const options = `-r Z:${new URL('wine-preload.cjs', import.meta.url).pathname}`
   return spawn('sh', [new URL('under-wine.sh', import.meta.url).pathname, EXECUTABLE, ...args], {
     env: { ...process.env, NODE_OPTIONS: options },
     cwd: PROJECT,
