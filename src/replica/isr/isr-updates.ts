@@ -2,6 +2,7 @@ import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import type { Logger } from '../../base/logger.ts'
 import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import type { Timers } from '../../base/time.ts'
+import { isDoubtful } from '../../log/state/damage/log-damage.ts'
 import type { Partition } from '../partition.ts'
 import type { ReplicationPorts } from '../ports.ts'
 import { AlterPartitionManager, RETRY_MS } from './alter-partition-manager.ts'
@@ -89,9 +90,11 @@ export class IsrUpdates {
   handOver(partition: Partition, successors: readonly number[]): void {
     const { topic, topicId, index, leaderEpoch, partitionEpoch } = partition
     const isr = successors.map((brokerId) => ({ brokerId, brokerEpoch: this.#epochOf(partition, brokerId) }))
+    const isDamaged = !partition.log.damage.ranges.every(isDoubtful)
     const settle = (outcome: IsrDecision | ErrorCode): void => {
       const fields = { topic, partition: index }
-      if (outcome === ErrorCode.NEW_LEADER_ELECTED)
+      if (!isDamaged) this.#logger.info('asked for another leader while a gap in the log is being filled', fields)
+      else if (outcome === ErrorCode.NEW_LEADER_ELECTED)
         this.#logger.warn('handed a damaged partition over to another leader', fields, 'damage')
       else if (typeof outcome === 'number')
         this.#logger.warn(
