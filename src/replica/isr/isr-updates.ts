@@ -90,10 +90,11 @@ export class IsrUpdates {
   handOver(partition: Partition, successors: readonly number[]): void {
     const { topic, topicId, index, leaderEpoch, partitionEpoch } = partition
     const isr = successors.map((brokerId) => ({ brokerId, brokerEpoch: this.#epochOf(partition, brokerId) }))
-    const isDamaged = !partition.log.damage.ranges.every(isDoubtful)
+    const { ranges } = partition.log.damage
+    const isInDoubt = ranges.every(isDoubtful)
     const settle = (outcome: IsrDecision | ErrorCode): void => {
       const fields = { topic, partition: index }
-      if (!isDamaged) this.#logger.info('asked for another leader while a gap in the log is being filled', fields)
+      if (isInDoubt) this.#logger.info('asked for another leader while a gap in the log is being filled', fields)
       else if (outcome === ErrorCode.NEW_LEADER_ELECTED)
         this.#logger.warn('handed a damaged partition over to another leader', fields, 'damage')
       else if (typeof outcome === 'number')

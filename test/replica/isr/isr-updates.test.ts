@@ -100,11 +100,13 @@ t.test('after a stop, no answer is applied', async (t) => {
 
 t.test('the log says whether a damaged partition was handed over', async (t) => {
   const { partition, seen, updates, answer } = leader()
-  for (const fields of [
-    { errorCode: ErrorCode.NEW_LEADER_ELECTED },
-    { errorCode: ErrorCode.INVALID_REQUEST },
-    SHRUNK,
-  ]) {
+  for (const [fields, mayBeCompacted] of [
+    [{ errorCode: ErrorCode.NEW_LEADER_ELECTED }, false],
+    [{ errorCode: ErrorCode.INVALID_REQUEST }, false],
+    [SHRUNK, false],
+    [{ errorCode: ErrorCode.NEW_LEADER_ELECTED }, true],
+  ] as const) {
+    Object.assign(partition.log.damage, { ranges: [{ start: 1, end: 2, mayBeCompacted, mayBeExpired: false }] })
     updates.handOver(partition, [2])
     await answer(fields)
   }
