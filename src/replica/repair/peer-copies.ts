@@ -1,5 +1,6 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { NO_LEADER_EPOCH } from '../../../protocol/records/batch.ts'
+import { endOfLastGap } from '../../log/operations/repair/last-gap.ts'
 import { type CopySource, isFiller, type Piece, pieceOf } from '../../log/state/damage/copies.ts'
 import type { DamagedRange } from '../../log/state/damage/log-damage.ts'
 import { isCompacted } from '../../log/topic-config.ts'
@@ -7,16 +8,26 @@ import type { Partition } from '../partition.ts'
 import type { PeerCopy, PeerReader } from './peer-reader.ts'
 import { batchesBelow, firstSkipped } from './shared-gaps.ts'
 
+interface Offer {
+  readonly piece: Piece
+  readonly brokerId: number
+}
+
 /** Finds copies of a partition's damaged offsets on the other replicas, for one attempt at a repair. */
 export class PeerCopies implements CopySource {
   /** The brokers that have supplied a copy. */
   readonly suppliers = new Set<number>()
+  /** The suppliers that may have missed a tombstone or marker. */
+  readonly outdated = new Set<number>()
   /** The live brokers that have not answered. They are not asked again in this attempt. */
   readonly silent = new Set<number>()
   /** The brokers that were live at each read. One that comes back in between has not heard all questions. */
   readonly #alwaysLive: Set<number>
   readonly #partition: Partition
   readonly #peers: PeerReader
+  /** The answers of `#hasAllDeletions` for the replicas outside the ISR. */
+  readonly #reachesLastGap = new Map<number, boolean>()
+  #lastGapEnd: number | undefined
   #reference: number | undefined
 
   constructor(partition: Partition, peers: PeerReader) {
@@ -49,23 +60,24 @@ export class PeerCopies implements CopySource {
     const partition = this.#partition
     const asked = new Set([...this.suppliers, ...this.#peers.of(partition)])
     for (const id of this.#alwaysLive) if (!asked.has(id)) this.#alwaysLive.delete(id)
-    let withoutRecords: { piece: Piece; brokerId: number } | undefined
-    const pieces: Piece[] = []
+    let lastResort: Offer | undefined
+    const withoutRecords: Offer[] = []
     let next = end
     for (const brokerId of asked) {
       const { piece, resumesAt } = await this.#ask(brokerId, offset, end)
       if (resumesAt > offset) next = Math.min(next, resumesAt)
       if (piece === undefined) continue
       const trusted = this.#trustedPart(piece, offset)
-      if (trusted !== undefined) return this.#take(trusted, brokerId)
-      pieces.push(piece)
-      if (withoutRecords === undefined || firstRecordOf(piece) < firstRecordOf(withoutRecords.piece))
-        withoutRecords = { piece, brokerId }
+      if (trusted === undefined) withoutRecords.push({ piece, brokerId })
+      else if (await this.#hasAllDeletions(brokerId)) return this.#take(trusted, brokerId)
+      else lastResort ??= { piece: trusted, brokerId }
     }
+    if (lastResort !== undefined) return this.#take(lastResort.piece, lastResort.brokerId)
     // A gap or a filler may hide records that an absent replica still has.
     const haveAllAnswered = this.silent.size === 0 && asked.size >= partition.replicas.length - 1
-    if (withoutRecords === undefined || !haveAllAnswered) return { batches: [], next, isMissing: true }
-    const { piece, brokerId } = withoutRecords
+    if (withoutRecords.length === 0 || !haveAllAnswered) return { batches: [], next, isMissing: true }
+    const pieces = withoutRecords.map(({ piece }) => piece)
+    const { piece, brokerId } = withoutRecords.sort((a, b) => firstRecordOf(a.piece) - firstRecordOf(b.piece))[0]!
     const agreedEnd = Math.min(...pieces.flatMap((other) => [other.next, firstSkipped(piece.batches, other.batches)]))
     const agreed = batchesBelow(piece.batches, agreedEnd)
     return this.#take(pieceOf(partition.log, agreed, offset, next) ?? { batches: [], next }, brokerId)
@@ -107,16 +119,39 @@ export class PeerCopies implements CopySource {
     return batches.length === 0 ? undefined : { batches, next: batches.at(-1)!.nextOffset }
   }
 
-  #take(piece: Piece, brokerId: number): Piece {
+  /** Returns whether a replica has got every tombstone and marker that this log may have removed (ADR 14). */
+  async #hasAllDeletions(brokerId: number): Promise<boolean> {
+    const { isr, log } = this.#partition
+    if (!this.#mayHaveGaps || isr.includes(brokerId)) return true
+    this.#lastGapEnd ??= await endOfLastGap(log)
+    const reaches = this.#reachesLastGap.get(brokerId) ?? (await this.#reaches(brokerId, this.#lastGapEnd))
+    this.#reachesLastGap.set(brokerId, reaches)
+    return reaches
+  }
+
+  /** Returns whether a replica has the history of this log up to `end`. */
+  async #reaches(brokerId: number, end: number): Promise<boolean> {
+    const { log } = this.#partition
+    if (end <= log.logStartOffset) return true
+    const copy = await this.#peers.read(brokerId, this.#partition, end - 1)
+    const [batch] = this.#ofOwnEpochs(brokerId, copy?.batches ?? [])
+    return batch !== undefined && pieceOf(log, [batch], batch.baseOffset, batch.nextOffset) !== undefined
+  }
+
+  async #take(piece: Piece, brokerId: number): Promise<Piece> {
     this.suppliers.add(brokerId)
-    // A replica outside the ISR may have missed tombstones itself (ADR 14).
-    if (this.#mayHaveGaps && this.#partition.isr.includes(brokerId)) this.#reference ??= brokerId
+    if (!(await this.#hasAllDeletions(brokerId))) this.outdated.add(brokerId)
+    else if (this.#mayHaveGaps) this.#reference ??= brokerId
     return piece
   }
 
   get readReference(): CopySource['readReference'] {
     const brokerId = this.#reference
-    return brokerId === undefined ? undefined : async (offset, end) => (await this.#ask(brokerId, offset, end)).piece
+    if (brokerId === undefined) return undefined
+    return async (offset, end) => {
+      const { piece, resumesAt } = await this.#ask(brokerId, offset, end)
+      return piece ?? { batches: [], next: resumesAt > offset ? Math.min(resumesAt, end) : end, isMissing: true }
+    }
   }
 }
 

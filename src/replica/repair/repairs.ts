@@ -186,6 +186,15 @@ export class Repairs {
       .run(copies, ranges)
       .finally(() => copies.readReference && partition.future?.truncated(0))
     this.#noteRepairs(partition, repaired, [...copies.suppliers])
+    this.#warnOfOutdated(log, repaired, copies)
+  }
+
+  #warnOfOutdated({ dir }: Log, repaired: readonly DamagedRange[], { outdated }: PeerCopies): void {
+    if (repaired.length === 0 || outdated.size === 0) return
+    this.#options.logger.warn(
+      'only a replica that is far behind had these offsets of a compacted log; keys that were deleted since may be back',
+      { dir, offsets: offsetsOf(repaired), from: [...outdated].join() },
+    )
   }
 
   /** Checks the leader epochs after each damaged range. Returns false if they have changed, or the repair is over. */

@@ -1,9 +1,6 @@
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { batches } from '../../../protocol/records/batch.ts'
-import { buildBatch } from '../../../protocol/records/build.ts'
-import { readRecords } from '../../../protocol/records/record.ts'
-import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import type { Log } from '../../../src/log/log.ts'
 import { acceptLoss } from '../../../src/log/operations/repair/accept-loss.ts'
@@ -242,83 +239,6 @@ t.test('a repair asks its peers for the damaged offsets only', async (t) => {
   t.same([[...asked], c.node(1).partition().log.damage.lastRepairs], [[2], [{ start: 2, end: 4, from: [2] }]])
 })
 
-async function compacted() {
-  const c = await clusterWithTopic()
-  for (const [key, value] of [
-    ['cleanup.policy', 'compact'],
-    ['delete.retention.ms', '0'],
-  ] as const)
-    c.setConfig(RESOURCE.TOPIC, 't', key, value)
-  const write = async (key: string, value: Buffer | null, compactedOn: readonly number[] = []) => {
-    const records = buildBatch({ records: [{ timestamp: c.time.wallMs(), key: Buffer.from(key), value }] })
-    const entries = [{ topic: 't', topicId: ZERO_UUID, partition: 0, records }]
-    void c.leader().replicas.append({ acks: -1, timeoutMs: 1000, origin: 'client', apiVersion: 11, entries })
-    await c.run(600)
-    for (const node of c.nodes) if (node.isUp) node.partition().log.roll()
-    await c.run(10)
-    for (const id of compactedOn) void c.node(id).logs.cleaner.compactNow()
-    await c.run(600)
-  }
-  const keysOn = (id: number) =>
-    [...batches(c.bytes(id))]
-      .flatMap((batch) => Array.from(readRecords(batch), ({ key }) => String(key)))
-      .sort()
-      .join()
-  return { c, write, keysOn }
-}
-
-t.test('damage that the cleaner meets is repaired, and a tombstone that only it held brings no key back', async (t) => {
-  const { c, write, keysOn } = await compacted()
-  await write('gone', Buffer.of(1))
-  await write('gone', null)
-  for (const key of 'ab') await write(key, Buffer.of(1), [1, 2])
-  t.same([keysOn(1), keysOn(3)], ['a,b', 'a,b,gone,gone'])
-  const { log } = c.node(3).partition()
-  c.node(3)
-    .disk.open(log.segments[1]!.path)
-    .write(0, [Buffer.alloc(30)])
-  await write('c', Buffer.of(1), [3])
-  t.same([keysOn(3), log.damage.repaired, log.damage.ranges], ['a,b,c', 1, []])
-})
-
-t.test('a follower that must copy a compacted log anew first supplies what only it has intact', async (t) => {
-  const { c, write, keysOn } = await compacted()
-  c.setConfig(RESOURCE.TOPIC, 't', 'internal.segment.bytes', '100')
-  for (const key of ['only', 'x', 'gone']) await write(key, Buffer.of(1))
-  await c.node(3).stop()
-  c.change({ isr: [1, 2] })
-  await write('gone', null)
-  await c.run(40_000)
-  for (const key of 'ab') await write(key, Buffer.of(1), [1, 2])
-  t.equal(keysOn(1), 'a,b,only,x')
-  for (const id of [1, 2])
-    c.node(id)
-      .disk.open(c.node(id).partition().log.segments[0]!.path)
-      .write(30, [Buffer.of(9)])
-  await c.start(3)
-  await c.run(10_000)
-  t.same([keysOn(3), c.node(1).partition().log.damage.ranges], ['a,b,only,x', []])
-})
-
-t.test('a copy anew is no loss, even if a restart has cost the leader its high watermark', async (t) => {
-  const { c, write, keysOn } = await compacted()
-  c.setConfig(RESOURCE.TOPIC, 't', 'internal.segment.bytes', '100')
-  for (const key of ['x', 'gone']) await write(key, Buffer.of(1))
-  await c.node(3).stop()
-  c.change({ isr: [1, 2] })
-  await write('gone', null)
-  await c.run(40_000)
-  for (const key of 'ab') await write(key, Buffer.of(1), [1, 2])
-  for (const id of [1, 2]) await c.node(id).stop()
-  const { disk } = c.node(1)
-  disk.remove(disk.paths().find((path) => path.endsWith('replication-offset-checkpoint'))!)
-  for (const id of [1, 3]) await c.start(id)
-  t.equal(c.node(1).partition().highWatermark, 0)
-  await c.run(10_000)
-  t.equal(keysOn(3), 'a,b,x')
-  t.match(c.node(3).logs.environment.setAside.list(), [{ reason: 'refetched' }])
-})
-
 t.test('a compacted log is repaired only once the partition has a leader', async (t) => {
   const c = await filled()
   c.setConfig(RESOURCE.TOPIC, 't', 'cleanup.policy', 'compact')
@@ -342,21 +262,6 @@ t.test('a disk error during a repair takes the replica offline, unless the disk 
     await c.run(100)
     t.equal(partition.state, state)
   }
-})
-
-t.test('the repair of a compacted log makes a move to another directory copy from the start', async (t) => {
-  const { c, write, keysOn } = await compacted()
-  for (const key of 'abc') await write(key, Buffer.of(1), [1, 2, 3])
-  const node = c.node(1)
-  const restarts: number[] = []
-  const future = { truncated: (offset: number) => void restarts.push(offset) }
-  Object.assign(node.partition(), { future })
-  node.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
-  node.disk.open(node.partition().log.segments[0]!.path).write(30, [Buffer.of(9)])
-  c.nextErrors.push({ partition: ErrorCode.INVALID_REQUEST })
-  await c.read(node, 0)
-  await c.run(10_000)
-  t.same([keysOn(1), restarts], ['a,b,c', [0]])
 })
 
 t.test('a replica that may be elected keeps its damaged offsets when it truncates just behind them', async (t) => {

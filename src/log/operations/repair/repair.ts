@@ -203,20 +203,24 @@ export class Repair {
     })
   }
 
-  async #replace(job: Job, source: CopySource, ranges: readonly DamagedRange[]): Promise<void> {
+  async #replace(job: Job, copies: CopySource, ranges: readonly DamagedRange[]): Promise<void> {
     const { log, roller, flusher } = this.#parts
     const damaged = new Set(ranges.flatMap(({ start }) => (log.damage.at(start) && log.segments.holding(start)) ?? []))
     if (damaged.size === 0) return
-    this.#ensureRoom(source.readReference === undefined ? [...damaged] : log.segments.all)
+    // A reference that turns up later would supply only some segments.
+    const source: CopySource = { read: copies.read.bind(copies), readReference: copies.readReference }
+    const takesAll = source.readReference !== undefined
+    this.#ensureRoom(takesAll ? log.segments.all : [...damaged])
     const { active } = log.segments
-    const mustClose = damaged.has(active) || log.producers.isPartial || source.readReference !== undefined
+    const mustClose = damaged.has(active) || log.producers.isPartial || takesAll
     if (mustClose && active.sizeBytes > 0) log.guard(() => roller.roll(log.logEndOffset))
     // A copy may be less compacted. Its keys must be collected again, or a tombstone would go and leave its value.
     log.compactedTo &&= log.logStartOffset
     this.#parts.onUncompacted()
-    if (source.readReference !== undefined) log.purged(log.logEndOffset)
-    await flusher.flush(log.segments.active.baseOffset)
-    if (source.readReference !== undefined) await this.#rewriteIntact(damaged, source, job)
+    if (takesAll) log.purged(log.logEndOffset)
+    const end = log.segments.active.baseOffset
+    await flusher.flush(end)
+    if (takesAll) await this.#rewriteIntact(damaged, end, source, job)
     await this.#rewriteAll([...damaged], source, job)
     await flusher.flushNames()
     if (!log.isClosed) log.damageChanged()
@@ -240,10 +244,9 @@ export class Repair {
    * or have a value whose tombstone is gone here. So a compacted log takes all closed segments from that replica. The
    * damaged ones come last: until then the log is not compacted, and a restart begins the repair again.
    */
-  async #rewriteIntact(damaged: ReadonlySet<Segment>, source: CopySource, job: Job): Promise<void> {
+  async #rewriteIntact(damaged: ReadonlySet<Segment>, end: number, source: CopySource, job: Job): Promise<void> {
     const { log } = this.#parts
     const { clock } = log.environment
-    const end = log.segments.active.baseOffset
     const intact = () =>
       log.segments.from(log.logStartOffset).filter((one) => one.baseOffset < end && !damaged.has(one))
     const startMs = clock.monotonicMs()

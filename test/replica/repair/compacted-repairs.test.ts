@@ -1,0 +1,209 @@
+import t, { type Test } from 'tap'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { batches } from '../../../protocol/records/batch.ts'
+import { buildBatch } from '../../../protocol/records/build.ts'
+import { readRecords } from '../../../protocol/records/record.ts'
+import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import { silentLogger } from '../../../src/base/logger.ts'
+import { RESOURCE } from '../../../src/metadata/image.ts'
+import { type Cluster, clusterWithTopic } from '../cluster.ts'
+
+async function compacted() {
+  const c = await clusterWithTopic()
+  for (const [key, value] of [
+    ['cleanup.policy', 'compact'],
+    ['delete.retention.ms', '0'],
+  ] as const)
+    c.setConfig(RESOURCE.TOPIC, 't', key, value)
+  const write = async (key: string, value: Buffer | null, compactedOn: readonly number[] = []) => {
+    const records = buildBatch({ records: [{ timestamp: c.time.wallMs(), key: Buffer.from(key), value }] })
+    const entries = [{ topic: 't', topicId: ZERO_UUID, partition: 0, records }]
+    void c.leader().replicas.append({ acks: -1, timeoutMs: 1000, origin: 'client', apiVersion: 11, entries })
+    await c.run(600)
+    for (const node of c.nodes) if (node.isUp) node.partition().log.roll()
+    await c.run(10)
+    for (const id of compactedOn) void c.node(id).logs.cleaner.compactNow()
+    await c.run(600)
+  }
+  const keysOn = (id: number) =>
+    [...batches(c.bytes(id))]
+      .flatMap((batch) => Array.from(readRecords(batch), ({ key }) => String(key)))
+      .sort()
+      .join()
+  return { c, write, keysOn }
+}
+
+t.test('damage that the cleaner meets is repaired, and a tombstone that only it held brings no key back', async (t) => {
+  const { c, write, keysOn } = await compacted()
+  await write('gone', Buffer.of(1))
+  await write('gone', null)
+  for (const key of 'ab') await write(key, Buffer.of(1), [1, 2])
+  t.same([keysOn(1), keysOn(3)], ['a,b', 'a,b,gone,gone'])
+  const { log } = c.node(3).partition()
+  c.node(3)
+    .disk.open(log.segments[1]!.path)
+    .write(0, [Buffer.alloc(30)])
+  await write('c', Buffer.of(1), [3])
+  t.same([keysOn(3), log.damage.repaired, log.damage.ranges], ['a,b,c', 1, []])
+})
+
+t.test('a follower that must copy a compacted log anew first supplies what only it has intact', async (t) => {
+  const { c, write, keysOn } = await compacted()
+  c.setConfig(RESOURCE.TOPIC, 't', 'internal.segment.bytes', '100')
+  for (const key of ['only', 'x', 'gone']) await write(key, Buffer.of(1))
+  await c.node(3).stop()
+  c.change({ isr: [1, 2] })
+  await write('gone', null)
+  await c.run(40_000)
+  for (const key of 'ab') await write(key, Buffer.of(1), [1, 2])
+  t.equal(keysOn(1), 'a,b,only,x')
+  for (const id of [1, 2])
+    c.node(id)
+      .disk.open(c.node(id).partition().log.segments[0]!.path)
+      .write(30, [Buffer.of(9)])
+  await c.start(3)
+  await c.run(10_000)
+  t.same([keysOn(3), c.node(1).partition().log.damage.ranges], ['a,b,only,x', []])
+})
+
+t.test('a copy anew is no loss, even if a restart has cost the leader its high watermark', async (t) => {
+  const { c, write, keysOn } = await compacted()
+  c.setConfig(RESOURCE.TOPIC, 't', 'internal.segment.bytes', '100')
+  for (const key of ['x', 'gone']) await write(key, Buffer.of(1))
+  await c.node(3).stop()
+  c.change({ isr: [1, 2] })
+  await write('gone', null)
+  await c.run(40_000)
+  for (const key of 'ab') await write(key, Buffer.of(1), [1, 2])
+  for (const id of [1, 2]) await c.node(id).stop()
+  const { disk } = c.node(1)
+  disk.remove(disk.paths().find((path) => path.endsWith('replication-offset-checkpoint'))!)
+  for (const id of [1, 3]) await c.start(id)
+  t.equal(c.node(1).partition().highWatermark, 0)
+  await c.run(10_000)
+  t.equal(keysOn(3), 'a,b,x')
+  t.match(c.node(3).logs.environment.setAside.list(), [{ reason: 'refetched' }])
+})
+
+t.test('the repair of a compacted log makes a move to another directory copy from the start', async (t) => {
+  const { c, write, keysOn } = await compacted()
+  for (const key of 'abc') await write(key, Buffer.of(1), [1, 2, 3])
+  const node = c.node(1)
+  const restarts: number[] = []
+  const future = { truncated: (offset: number) => void restarts.push(offset) }
+  Object.assign(node.partition(), { future })
+  node.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+  node.disk.open(node.partition().log.segments[0]!.path).write(30, [Buffer.of(9)])
+  c.nextErrors.push({ partition: ErrorCode.INVALID_REQUEST })
+  await c.read(node, 0)
+  await c.run(10_000)
+  t.same([keysOn(1), restarts], ['a,b,c', [0]])
+})
+
+/** Damages a batch, and lets its replica find that out. */
+async function damage(c: Cluster, id: number, offset: number): Promise<void> {
+  const node = c.node(id)
+  const { log } = node.partition()
+  const segment = log.segments.findLast(({ baseOffset }) => baseOffset <= offset)!
+  const { start } = [...batches(node.disk.peek(segment.path))].find(({ baseOffset }) => baseOffset === offset)!
+  node.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+  node.disk.open(segment.path).write(start + 30, [Buffer.of(9)])
+  await c.settled(log.repair.examine(segment))
+}
+
+/**
+ * Writes w, gone, x, y, z and the tombstone of gone, which only the leader removes. Damage at w or x then includes the offset
+ * of the deleted value. Broker 2 stops before the tombstone.
+ */
+async function deletedOnLeader() {
+  const { c, write, keysOn } = await compacted()
+  for (const key of ['w', 'gone', 'x', 'y', 'z']) await write(key, Buffer.of(1))
+  await c.node(2).stop()
+  c.fence(2)
+  c.change({ isr: [1, 3] })
+  await c.run(40_000)
+  await write('gone', null)
+  for (const key of 'ab') await write(key, Buffer.of(1), [1])
+  /** Returns the keys that have a value for a reader of that replica. */
+  const stateOn = (id: number) => {
+    const records = [...batches(c.bytes(id))].flatMap((batch) => [...readRecords(batch)])
+    const newest = new Map(records.sort((a, b) => a.offset - b.offset).map(({ key, value }) => [String(key), value]))
+    return [...newest].flatMap(([key, value]) => (value === null ? [] : key)).join()
+  }
+  return { c, write, keysOn, stateOn }
+}
+
+function watchDoubts(t: Test) {
+  const calls = t.capture(silentLogger, 'warn')
+  return () => calls().flatMap(({ args: [message, fields] }) => (/may be back/.test(message) ? fields : []))
+}
+
+t.test('a repair from a replica that has yet to join the ISR brings no deleted key back', async (t) => {
+  const { c, keysOn, stateOn } = await deletedOnLeader()
+  t.same([keysOn(1), keysOn(3)], ['a,b,w,x,y,z', 'a,b,gone,gone,w,x,y,z'])
+  c.controllerResponds = false
+  c.change({ isr: [1] })
+  await damage(c, 1, 2)
+  await c.run(10_000)
+  t.same([stateOn(1), c.node(1).partition().log.damage.ranges], ['w,x,y,z,a,b', []])
+})
+
+t.test('nor does it if that replica lacks only records that no compaction has touched', async (t) => {
+  const { c, write, stateOn } = await deletedOnLeader()
+  c.setConfig(RESOURCE.TOPIC, 't', 'min.insync.replicas', '1')
+  c.controllerResponds = false
+  c.pause(3)
+  c.change({ isr: [1] })
+  await write('c', Buffer.of(1))
+  await c.node(1).stop()
+  await c.start(1)
+  await damage(c, 1, 2)
+  await c.run(10_000)
+  t.same([stateOn(1), stateOn(3)], ['w,x,y,z,a,b,c', 'w,x,y,z,a,b'])
+})
+
+t.test('a replica that has the tombstone is preferred to one that has missed it', async (t) => {
+  const { c, stateOn } = await deletedOnLeader()
+  c.controllerResponds = false
+  c.change({ isr: [1] })
+  c.pause(2)
+  await c.start(2)
+  const doubts = watchDoubts(t)
+  await damage(c, 1, 2)
+  await c.run(10_000)
+  t.same(doubts(), [])
+  t.same(
+    [
+      stateOn(1),
+      c
+        .node(1)
+        .partition()
+        .log.damage.lastRepairs.map(({ from }) => from),
+    ],
+    ['w,x,y,z,a,b', [[3]]],
+  )
+})
+
+t.test('a replica that has missed a tombstone supplies only the damaged offsets, with a warning', async (t) => {
+  const { c, stateOn } = await deletedOnLeader()
+  await c.node(3).stop()
+  c.fence(3)
+  c.change({ isr: [1] })
+  c.pause(2)
+  await c.start(2)
+  const doubts = watchDoubts(t)
+  await damage(c, 1, 3)
+  await c.run(10_000)
+  t.same([stateOn(1), c.node(1).partition().log.damage.ranges], ['w,x,y,z,a,b', []])
+  t.same(doubts(), [{ dir: '/data/t-0', offsets: '3', from: '2' }])
+})
+
+t.test('a repair copies the tombstones that follow damage on the other replica', async (t) => {
+  const { c, stateOn } = await deletedOnLeader()
+  c.nextErrors.push({ partition: ErrorCode.INVALID_REQUEST })
+  c.pause(3)
+  await damage(c, 3, 3)
+  await damage(c, 1, 0)
+  await c.run(5000)
+  t.same([stateOn(1), c.node(1).partition().log.damage.ranges], ['w,x,y,z,a,b', []])
+})
