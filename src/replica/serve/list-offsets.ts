@@ -99,9 +99,15 @@ function listOne(
   }
   const partition = manager.find({ topic: entry.topic, topicId: ZERO_UUID, partition: entry.partition })
   if (typeof partition === 'number') return refusal(entry, partition)
+  const { leaderEpoch, state } = partition
   const code = partition.check(entry.currentLeaderEpoch, request.replicaId !== ANY_REPLICA_ID)
   if (code !== ErrorCode.NONE) return refusal(entry, code)
   const answer = (found: Found) => resultOf(entry, ErrorCode.NONE, found)
+  // A former leader may have lowered its high watermark or truncated, and "no such record" sends a consumer to the end.
+  const answerIfCurrent = (found: Found) =>
+    partition.leaderEpoch === leaderEpoch && partition.state === state
+      ? answer(found)
+      : listOne(manager, request, entry)
   const failed = (error: unknown) => {
     const code = errorCodeOf(error)
     const now = partition.check(-1, false)
@@ -110,7 +116,7 @@ function listOne(
   try {
     if (request.apiVersion === 0) return oldStyle(manager, request, entry, partition)
     const found = lookUp(request, entry, partition)
-    return found instanceof Promise ? found.then(answer, failed) : answer(found)
+    return found instanceof Promise ? found.then(answerIfCurrent, failed) : answer(found)
   } catch (error) {
     return failed(error)
   }

@@ -112,6 +112,25 @@ t.test(
   },
 )
 
+t.test('a search that outlasts its leader epoch is answered as a new request would be', async (t) => {
+  const cases: [changes: { leader: number; isr?: number[] }[], request: object, result: object][] = [
+    [[{ leader: 2 }], {}, { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, offset: -1 }],
+    [[{ leader: 2 }], { replicaId: -2 }, { errorCode: ErrorCode.NONE, offset: 6 }],
+    [[{ leader: 2 }, { leader: 1, isr: [1] }], {}, { errorCode: ErrorCode.NONE, offset: 6 }],
+  ]
+  for (const timestamp of [400, -3]) {
+    for (const [changes, request, result] of cases) {
+      const w = await filled({ replicas: [1, 2] })
+      await w.fetch([{ fetchOffset: 8 }], { replicaId: 2 })
+      const searching = w.listOne(timestamp, request)
+      for (const change of changes) w.change('t', 0, change)
+      // A follower takes the high watermark of its new leader, which may be lower.
+      if (!w.partition('t').isLeader) w.partition('t').log.highWatermark = 6
+      t.match(await searching, result)
+    }
+  }
+})
+
 t.test(
   'a partition that is named twice in a ListOffsets request gets a single entry in the response, with INVALID_REQUEST',
   async (t) => {
