@@ -3,7 +3,8 @@ import { ELECTION_TYPE } from '../../protocol/api/43-elect-leaders.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { REMOTE_METADATA_TOPIC } from '../../src/metadata/topic-names.ts'
 import { batchOf } from '../api/harness.ts'
-import { numbered, tiered } from './harness.ts'
+import { numbered, type TieredTopic, tiered } from './harness.ts'
+import { beginTransaction, endTransaction, simulated } from './restore/simulated.ts'
 
 t.test('a new replica starts from the store with its producer state, and then leads the whole log', async (t) => {
   const topic = await tiered(t, { brokers: 2 })
@@ -42,14 +43,9 @@ for (const [isOn, localStart] of [
   })
 }
 
-t.test('after an unclean election the leader continues behind the uploaded records that it lacks', async (t) => {
-  const topic = await tiered(t, { brokers: 3, replicas: [1, 2] })
+/** Kills broker 1, and elects broker 2, which was stopped. */
+async function electUncleanly(topic: TieredTopic): Promise<void> {
   const { cluster } = topic
-  await topic.fill(7)
-  await cluster.stop(2)
-  await cluster.waitForController()
-  await topic.write(numbered(7, 16, 'l'))
-  await topic.offloaded()
   cluster.node(1).kill('written')
   await cluster.boot(2)
   await cluster.until(() => cluster.hasController && topic.leader < 0, 'no leader')
@@ -60,6 +56,17 @@ t.test('after an unclean election the leader continues behind the uploaded recor
     timeoutMs: 10_000,
   })
   await topic.rounds()
+}
+
+t.test('after an unclean election the leader continues behind the uploaded records that it lacks', async (t) => {
+  const topic = await tiered(t, { brokers: 3, replicas: [1, 2] })
+  const { cluster } = topic
+  await topic.fill(7)
+  await cluster.stop(2)
+  await cluster.waitForController()
+  await topic.write(numbered(7, 16, 'l'))
+  await topic.offloaded()
+  await electUncleanly(topic)
   await topic.write(numbered(15, 25))
   await topic.offloaded()
   await cluster.boot(1)
@@ -67,6 +74,27 @@ t.test('after an unclean election the leader continues behind the uploaded recor
   const all = [...numbered(0, 7), ...numbered(7, 15, 'l'), ...numbered(15, 25)]
   for (const id of [1, 2]) t.same(await topic.read(0, id), all, `broker ${id}`)
 })
+
+for (const lost of [0, 1, 2]) {
+  t.test(`such a leader hides an aborted transaction, with ${lost} of two producer snapshots damaged`, async (t) => {
+    const topic = await simulated(t, { brokers: 3, replicas: [1, 2] })
+    const { cluster, bucket } = topic
+    await topic.write(numbered(0, 1))
+    await cluster.stop(2)
+    await cluster.waitForController()
+    await beginTransaction(topic, 'abort', 7)
+    await beginTransaction(topic, 'v0002', 8)
+    await endTransaction(topic, true, 8)
+    await topic.write(numbered(4, 6))
+    await endTransaction(topic, false, 7)
+    await topic.offloaded()
+    const snapshots = topic.keys('.snapshot')
+    t.equal(snapshots.length, 2)
+    for (const key of snapshots.slice(2 - lost)) bucket.objects.get(key)![9]! ^= 1
+    await electUncleanly(topic)
+    t.has(await topic.poll(0), { lastStableOffset: 7, abortedTransactions: [{ producerId: 7, firstOffset: 1 }] })
+  })
+}
 
 t.test('the objects of a topic are removed although its only replica is down at the deletion', async (t) => {
   const topic = await tiered(t, { brokers: 3 })

@@ -1,6 +1,8 @@
 import t from 'tap'
+import { decodeProducerSnapshot } from '../../protocol/checkpoint/producer-snapshot.ts'
 import { batches } from '../../protocol/records/batch.ts'
 import { numbered, tiered } from './harness.ts'
+import { beginTransaction, endTransaction, simulated } from './restore/simulated.ts'
 
 t.test('an object that is damaged unnoticed is replaced before the local copies go, and read only once', async (t) => {
   const topic = await tiered(t, { brokers: 3, replicas: [1, 2, 3], topic: { 'local.retention.bytes': '-2' } })
@@ -33,6 +35,29 @@ t.test(
     await topic.restart('stop')
     t.same(await topic.read(), [...numbered(0, 3), 'v0006', ...numbered(8, 13)])
     t.same(await ranges('scrub', true), [])
+  },
+)
+
+t.test(
+  'a salvaged segment without a snapshot lists its open transactions, unless their marker may be lost',
+  async (t) => {
+    for (const [damagesBatch, open] of [
+      [false, [{ producerId: 7, currentTxnFirstOffset: 0 }]],
+      [true, []],
+    ] as const) {
+      const topic = await simulated(t)
+      const { objects } = topic.bucket
+      await beginTransaction(topic, 'v0000')
+      await topic.write(numbered(1, 7))
+      await endTransaction(topic, false)
+      await topic.offloaded()
+      objects.get(topic.keys('.snapshot')[1]!)![9]! ^= 1
+      if (damagesBatch) objects.get(topic.keys()[1]!)![73 + 70]! ^= 1
+      await topic.scrub('scrub', true)
+      await topic.scrub('accept-loss')
+      await topic.rounds()
+      t.has(decodeProducerSnapshot(objects.get(topic.keys('.snapshot')[1]!)!), open)
+    }
   },
 )
 

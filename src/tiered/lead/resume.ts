@@ -6,13 +6,12 @@ import { assert } from '../../base/assert.ts'
 import type { RemoteHistory } from '../../log/operations/remote/remote-part.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { TieringContext } from '../context.ts'
-import { isLoss } from '../failures.ts'
 import type { Catalog } from '../metadata/catalog.ts'
 import { lastEpochOf, piecesFrom, type StoredLog, storedLog, uploadedEnd } from '../metadata/lineage.ts'
 import { readLogStart } from '../owner/log-starts.ts'
 import { isRehearsalUnderWay } from '../owner/notes.ts'
 import { REQUEST_MS } from '../ports.ts'
-import { loadSnapshot } from '../scrub/verify.ts'
+import { producersAfter } from '../scrub/salvage.ts'
 
 /** Returns the stored log if it goes on behind the leader's, and the leader has no record of a later epoch. */
 export function storedBeyond(catalog: Catalog, { log, leaderEpoch }: Partition): StoredLog | undefined {
@@ -51,12 +50,9 @@ export async function resume(context: TieringContext, partition: Partition, asks
 }
 
 async function historyOf(context: TieringContext, { last, epochs }: StoredLog, start: number): Promise<RemoteHistory> {
-  const producerSnapshot = await loadSnapshot(context, last).catch((error: unknown) => {
-    if (!isLoss(error)) throw error
-    context.logger.warn(`transactions that are open at the end of the stored log count as committed: ${error.message}`)
-    return undefined
-  })
-  const [first] = piecesFrom(context.metadata.known(last), epochs, start)
+  const catalog = context.metadata.known(last)
+  const producerSnapshot = await producersAfter(context, catalog, epochs, last)
+  const [first] = piecesFrom(catalog, epochs, start)
   return { logStartOffset: first?.start ?? start, offset: last.endOffset + 1, epochs, producerSnapshot }
 }
 

@@ -1,5 +1,4 @@
 import { encodeLeaderEpochCheckpoint } from '../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
-import { encodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
 import { SEGMENT_STATE } from '../../../protocol/tiered/index.ts'
 import { assert } from '../../base/assert.ts'
 import { release } from '../../base/slabs.ts'
@@ -64,7 +63,7 @@ export async function storeSalvage(context: TieringContext, saved: Omit<Salvage,
     timestamp: Buffer.alloc(0),
     transaction,
     leaderEpoch: Buffer.from(encodeLeaderEpochCheckpoint(epochsIn(epochs, 0, end))),
-    producerSnapshot: saved.snapshot ?? encodeProducerSnapshot([]),
+    producerSnapshot: saved.snapshot,
   })
   await verifySegment(context, segment)
   return segment

@@ -1,7 +1,7 @@
 // Finds what is intact of a lost or damaged segment, and plans a segment that has just that.
-import { decodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
+import { decodeProducerSnapshot, encodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
-import { BATCH_OVERHEAD, type BatchView } from '../../../protocol/records/batch.ts'
+import { BATCH_OVERHEAD, type BatchView, NO_SEQUENCE } from '../../../protocol/records/batch.ts'
 import { buildMarker, parseMarker } from '../../../protocol/records/control.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import { release } from '../../base/slabs.ts'
@@ -19,6 +19,7 @@ import { loadSnapshot, READ_BYTES, sourceOf } from './verify.ts'
 
 export const INDEX_INTERVAL_BYTES = 64 * 1024
 const MAGIC_AT = 16
+const WITHOUT_BATCH = { lastSequence: NO_SEQUENCE, lastOffset: -1, offsetDelta: 0, coordinatorEpoch: -1 }
 
 /** Offsets of a log. `segment` had them, unless none is listed. */
 export interface Wreck extends Offsets {
@@ -38,15 +39,41 @@ export interface Salvage {
   /** The places of some batches in the new segment. */
   readonly index: OffsetPosition[]
   readonly aborts: readonly AbortedTxn[]
-  readonly snapshot: Buffer | undefined
+  /** The producer state at the end. If the stored one is lost, it has only the open transactions. */
+  readonly snapshot: Buffer
   readonly sizeBytes: number
   readonly maxTimestampMs: number
 }
 
 export async function salvage(context: TieringContext, wreck: Wreck, filler?: Filler): Promise<Salvage> {
-  const { log, epochs, segment, start, end } = wreck
-  const earlier = pieceAt(log, epochs, start - 1)?.segment
-  const before = await unlessLost(earlier && loadSnapshot(context, earlier))
+  const earlier = segmentBefore(wreck)
+  return salvageAfter(context, wreck, await unlessLost(earlier && loadSnapshot(context, earlier)), filler)
+}
+
+/** Returns the producer state at the end of a segment, which it reads if the snapshot is lost. */
+export async function producersAfter(
+  context: TieringContext,
+  log: Catalog,
+  epochs: Epochs,
+  segment: RemoteSegment,
+): Promise<Buffer> {
+  const stored = await unlessLost(loadSnapshot(context, segment))
+  if (stored !== undefined) return stored
+  const wreck = { log, epochs, segment, start: segment.startOffset, end: segment.endOffset + 1 }
+  const earlier = segmentBefore(wreck)
+  return (await salvageAfter(context, wreck, earlier && (await producersAfter(context, log, epochs, earlier)))).snapshot
+}
+
+const segmentBefore = ({ log, epochs, start }: Wreck): RemoteSegment | undefined =>
+  pieceAt(log, epochs, start - 1)?.segment
+
+async function salvageAfter(
+  context: TieringContext,
+  wreck: Wreck,
+  before: Buffer | undefined,
+  filler?: Filler,
+): Promise<Salvage> {
+  const { segment, start, end } = wreck
   const txnIndex = segment?.txnIndexEmpty
     ? Buffer.alloc(0)
     : await unlessLost(segment && loadTxnIndex(context, segment))
@@ -59,7 +86,8 @@ export async function salvage(context: TieringContext, wreck: Wreck, filler?: Fi
     await addIntact(context, stored, plan)
     if (stored.sizeBytes < segment.sizeBytes) plan.isAfterDamage = true
   }
-  return { ...(await plan.finish()), wreck, snapshot: await unlessLost(segment && loadSnapshot(context, segment)) }
+  const saved = await plan.finish()
+  return { ...saved, wreck, snapshot: (await unlessLost(segment && loadSnapshot(context, segment))) ?? saved.snapshot }
 }
 
 async function addIntact(context: TieringContext, segment: RemoteSegment, plan: Plan): Promise<void> {
@@ -103,6 +131,8 @@ class Plan {
   readonly #storedAborts: readonly AbortedTxn[] | undefined
   readonly #aborts: AbortedTxn[] = []
   readonly #open = new Map<number, number>()
+  /** The producer epochs of those open transactions whose marker cannot have been lost. */
+  readonly #surelyOpen = new Map<number, number>()
   #offset: number
   #sizeBytes = 0
 
@@ -118,7 +148,12 @@ class Plan {
     this.#storedAborts = storedAborts
     this.isAfterDamage = wreck.segment === undefined
     for (const entry of snapshotBefore ? decodeProducerSnapshot(snapshotBefore) : [])
-      if (entry.currentTxnFirstOffset >= 0) this.#open.set(entry.producerId, entry.currentTxnFirstOffset)
+      if (entry.currentTxnFirstOffset >= 0) this.#noteOpen(entry.producerId, entry.epoch, entry.currentTxnFirstOffset)
+  }
+
+  #noteOpen(producerId: number, epoch: number, offset: number): void {
+    if (!this.#open.has(producerId)) this.#open.set(producerId, offset)
+    this.#surelyOpen.set(producerId, epoch)
   }
 
   async add(batch: BatchView, position: number): Promise<void> {
@@ -134,7 +169,7 @@ class Plan {
     if (batch.isControl) {
       for (const record of readRecords(batch))
         this.#end(producerId, lastOffset, parseMarker(record)?.isCommit === false)
-    } else if (batch.isTransactional && !this.#open.has(producerId)) this.#open.set(producerId, baseOffset)
+    } else if (batch.isTransactional) this.#noteOpen(producerId, batch.producerEpoch, baseOffset)
   }
 
   #place({ lastOffset, sizeInBytes }: BatchView): void {
@@ -143,11 +178,19 @@ class Plan {
     this.#sizeBytes += sizeInBytes
   }
 
-  async finish(): Promise<Omit<Salvage, 'wreck' | 'snapshot'>> {
+  async finish(): Promise<Omit<Salvage, 'wreck'>> {
     await this.#skipTo(this.#wreck.end)
     const aborts = this.#storedAborts ?? this.#aborts
     const maxTimestampMs = this.#wreck.segment?.maxTimestampMs ?? 0
+    const open = [...this.#surelyOpen].map(([producerId, epoch]) => ({
+      ...WITHOUT_BATCH,
+      producerId,
+      epoch,
+      timestamp: maxTimestampMs,
+      currentTxnFirstOffset: this.#open.get(producerId)!,
+    }))
     return {
+      snapshot: encodeProducerSnapshot(open),
       maxTimestampMs,
       lost: this.#lost,
       parts: this.#parts,
@@ -160,6 +203,7 @@ class Plan {
   #end(producerId: number, lastOffset: number, isAborted: boolean): void {
     const firstOffset = this.#open.get(producerId)
     this.#open.delete(producerId)
+    this.#surelyOpen.delete(producerId)
     const lastStableOffset = Math.min(lastOffset + 1, ...this.#open.values())
     if (isAborted && firstOffset !== undefined)
       this.#aborts.push({ producerId, firstOffset, lastOffset, lastStableOffset })
@@ -172,6 +216,7 @@ class Plan {
     this.isAfterDamage = false
     if (!isLost) return
     this.#lost.push({ start, end })
+    this.#surelyOpen.clear()
     const ended =
       this.#storedAborts?.filter(({ lastOffset }) => start <= lastOffset && lastOffset < end) ??
       [...this.#open.keys()].slice(0, end - start).map((producerId, i) => ({ producerId, lastOffset: start + i }))
