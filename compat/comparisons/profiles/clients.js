@@ -51,10 +51,8 @@ export const CLIENTS = {
   'kafkajs/1.12': client(NODE, 'classic', GROUP),
   platformatic: client(NODE, 'classic', [...GROUP, 'once']),
   'platformatic/consumer': client(NODE, 'consumer', GROUP),
-  ...(PLATFORMATIC_2 && {
-    'platformatic-2': client(PLATFORMATIC_2, 'classic', [...GROUP, 'once', 'idle']),
-    'platformatic-2/consumer': client(PLATFORMATIC_2, 'consumer', GROUP),
-  }),
+  'platformatic-2': client(PLATFORMATIC_2, 'classic', [...GROUP, 'once', 'idle']),
+  'platformatic-2/consumer': client(PLATFORMATIC_2, 'consumer', GROUP),
   kcat: client(NODE, 'classic', ['plain', 'watches']),
   odradek: client(NODE, 'classic', ['plain']),
   java: client(JAVA, 'classic', [...GROUP, 'idle', 'once', 'asks']),
