@@ -19,6 +19,8 @@ export class PeerCopies implements CopySource {
   readonly suppliers = new Set<number>()
   /** The suppliers that may have missed a tombstone or marker. */
   readonly outdated = new Set<number>()
+  /** True if only an outdated replica has records in a gap that is in doubt. */
+  hasPassedOver = false
   /** The live brokers that have not answered. They are not asked again in this attempt. */
   readonly silent = new Set<number>()
   /** The brokers that were live at each read. One that comes back in between has not heard all questions. */
@@ -72,7 +74,7 @@ export class PeerCopies implements CopySource {
       else if (await this.#hasAllDeletions(brokerId)) return this.#take(trusted, brokerId)
       else lastResort ??= { piece: trusted, brokerId }
     }
-    if (lastResort !== undefined) return this.#take(lastResort.piece, lastResort.brokerId)
+    if (lastResort !== undefined) return this.#takeOutdated(lastResort, offset, next)
     // A gap or a filler may hide records that an absent replica still has.
     const haveAllAnswered = this.silent.size === 0 && asked.size >= partition.replicas.length - 1
     if (withoutRecords.length === 0 || !haveAllAnswered) return { batches: [], next, isMissing: true }
@@ -136,6 +138,14 @@ export class PeerCopies implements CopySource {
     const copy = await this.#peers.read(brokerId, this.#partition, end - 1)
     const [batch] = this.#ofOwnEpochs(brokerId, copy?.batches ?? [])
     return batch !== undefined && pieceOf(log, [batch], batch.baseOffset, batch.nextOffset) !== undefined
+  }
+
+  /** An outdated replica has records in nearly every gap of compaction, so they prove no loss. */
+  async #takeOutdated({ piece, brokerId }: Offer, offset: number, next: number): Promise<Piece> {
+    if (piece.batches.length === 0 || !this.#partition.log.damage.at(offset)?.mayBeCompacted)
+      return this.#take(piece, brokerId)
+    this.hasPassedOver = true
+    return { batches: [], next: Math.min(next, piece.next), isMissing: true }
   }
 
   async #take(piece: Piece, brokerId: number): Promise<Piece> {

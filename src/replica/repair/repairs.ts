@@ -102,7 +102,7 @@ export class Repairs {
   }
 
   #settleAlone({ log }: Partition): void {
-    if (!log.isTiered) this.#acceptGaps(log, [])
+    if (!log.isTiered) this.#acceptGaps(log, false)
     const lost = this.#lostStartOf(log)
     if (lost !== undefined) beginAt(log, lost.end, this.#options.logger)
   }
@@ -112,11 +112,10 @@ export class Repairs {
     return this.#options.config['odradek.auto.recover.enable'] ? undefined : lostStartOf(log)
   }
 
-  #acceptGaps({ damage, config, compactedTo, dir, repair }: Log, answered: readonly number[]): void {
+  #acceptGaps({ damage, config, compactedTo, dir, repair }: Log, isConfirmed: boolean): void {
     const gap = damage.ranges.find(({ mayBeCompacted }) => mayBeCompacted)
     if (gap === undefined) return
     const level = isCompacted(config) || compactedTo !== undefined ? 'info' : 'warn'
-    const isConfirmed = answered.length > 0
     const message = isConfirmed
       ? 'no replica has records in the unlisted gaps of a log; they count as the work of compaction'
       : 'no replica can check the unlisted gaps of a log; they count as the work of compaction, and odradek doctor lists them'
@@ -240,7 +239,8 @@ export class Repairs {
     const absent = replicas.length - 1 - answered.length
     // Gaps are usual in a compacted log, which cannot wait for every replica.
     const isUsual = isCompacted(log.config) || log.compactedTo !== undefined
-    if (leader !== NO_LEADER && (absent === 0 || (isUsual && !copies?.silent.size))) this.#acceptGaps(log, answered)
+    const isConfirmed = answered.length > 0 && !copies?.hasPassedOver
+    if (leader !== NO_LEADER && (absent === 0 || (isUsual && !copies?.silent.size))) this.#acceptGaps(log, isConfirmed)
     if (log.damage.ranges.every(({ mayBeCompacted }) => mayBeCompacted && (isUsual || absent === 0))) return
     this.#noteUnanswered(partition, answered)
     if (absent > 0) return this.#report(partition, job, `no replica that answers has them; waiting for ${absent} more`)

@@ -115,8 +115,9 @@ async function damage(c: Cluster, id: number, offset: number): Promise<void> {
  * Writes w, gone, x, y, z and the tombstone of gone, which only the leader removes. Damage at w or x then includes the offset
  * of the deleted value. Broker 2 stops before the tombstone.
  */
-async function deletedOnLeader() {
+async function deletedOnLeader(segmentBytes?: string) {
   const { c, write, keysOn } = await compacted()
+  if (segmentBytes) c.setConfig(RESOURCE.TOPIC, 't', 'internal.segment.bytes', segmentBytes)
   for (const key of ['w', 'gone', 'x', 'y', 'z']) await write(key, Buffer.of(1))
   await c.node(2).stop()
   c.fence(2)
@@ -196,6 +197,36 @@ t.test('a replica that has missed a tombstone supplies only the damaged offsets,
   await c.run(10_000)
   t.same([stateOn(1), c.node(1).partition().log.damage.ranges], ['w,x,y,z,a,b', []])
   t.same(doubts(), [{ dir: '/data/t-0', offsets: '3', from: '2' }])
+})
+
+/** Restarts the leader without its list of gaps, so that the gap which the tombstone has left is in doubt. */
+async function loseGapList(c: Cluster, ...more: string[]): Promise<void> {
+  await c.node(1).stop()
+  for (const name of ['segment-gap-checkpoint', ...more])
+    for (const path of c.node(1).disk.paths()) if (path.startsWith(`/data/t-0/${name}`)) c.node(1).disk.remove(path)
+  await c.start(1)
+  await c.run(10_000)
+}
+
+t.test('a gap in doubt is not filled from a replica that has missed a tombstone, and is reported', async (t) => {
+  const { c, stateOn } = await deletedOnLeader('100')
+  await c.node(3).stop()
+  c.fence(3)
+  c.change({ isr: [1] })
+  c.pause(2)
+  await c.start(2)
+  await loseGapList(c)
+  const { ranges, unchecked } = c.node(1).partition().log.damage
+  t.same([stateOn(1), ranges], ['w,x,y,z,a,b', []])
+  t.has(unchecked.after(0)[0], { from: 1, to: 2 })
+})
+
+t.test('a segment that is lost with the list of gaps returns from a replica outside the ISR', async (t) => {
+  const { c, stateOn } = await deletedOnLeader('100')
+  c.controllerResponds = false
+  c.change({ isr: [1] })
+  await loseGapList(c, '3'.padStart(20, '0'))
+  t.same([stateOn(1), c.node(1).partition().log.damage.ranges], ['w,x,y,z,a,b', []])
 })
 
 t.test('a repair copies the tombstones that follow damage on the other replica', async (t) => {
