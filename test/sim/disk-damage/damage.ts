@@ -232,6 +232,7 @@ export class Damage {
       return false
     }
     this.#noteLostTail(node, after)
+    this.#noteTornRoll(node, path, after)
     change(node.disk)
     // Newer batches would push these out of memory in a busy cluster.
     node.components?.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
@@ -248,6 +249,18 @@ export class Damage {
       if (log.name !== METADATA_LOG)
         this.#undecidable.add(this.#copies.missing(log, disks), 'the only complete replica is away too long')
     }
+  }
+
+  /** A closed segment that loses its end before its first sync is what a power failure leaves, so the log ends there. */
+  #noteTornRoll(node: SimNode, path: string, after: MemoryDisk): void {
+    const log = this.#logs.get(logOfSegment(path) ?? '')
+    const mark = path.replace(/(\d{20})\.log$/, (base) => `unsynced-segment-${Number.parseInt(base, 10)}`)
+    if (log === undefined || log.name === METADATA_LOG || mark === path || !after.exists(mark) || !after.exists(path))
+      return
+    const endOf = (disk: MemoryDisk) => [...intactBatches(disk.peek(path))].at(-1)?.nextOffset ?? 0
+    const end = endOf(node.disk)
+    const behind = log.records.filter(({ offset }) => offset >= end)
+    if (endOf(after) < end) this.#undecidable.add(behind, 'damage looks like a torn roll')
   }
 
   /** A voter that loses the end of its log, and also its note of that end, looks like one that never got the records. */
