@@ -1,4 +1,5 @@
 // Folds a log into what compaction would leave. Tests, `consume --latest` and the console all use it.
+import { murmur2 } from '../../../protocol/records/partitioner.ts'
 import type { DecodedRecord } from '../../../protocol/records/record.ts'
 import { MIB } from '../../base/byte-size.ts'
 import { withCommas } from '../../base/words.ts'
@@ -36,6 +37,7 @@ export interface LatestRecord extends Source {
  */
 interface Entry {
   readonly key: string
+  readonly slot: number | string
   offset: number
   timestamp: number
   /** Where the value lies among all values, and how many bytes are reserved for it there. */
@@ -47,7 +49,25 @@ interface Entry {
   bytes: number
 }
 
-type Table = Map<string, Entry>
+/**
+ * An entry stands under the hash of its key, or under its key if another entry had that hash. Making and looking up a
+ * string for each record would take longer than decoding the record.
+ */
+type Table = Map<number | string, Entry>
+
+/** V8 hashes numbers without a secret. With only 18 bits, a producer cannot choose many that share a bucket. */
+const hashOf = (key: Buffer): number => murmur2(key) >>> 14
+
+function find(table: Table, key: Buffer): Entry | undefined {
+  const entry = table.get(hashOf(key))
+  return entry !== undefined && isSame(entry.key, key) ? entry : table.get(key.toString('latin1'))
+}
+
+function isSame(kept: string, key: Buffer): boolean {
+  if (kept.length !== key.length) return false
+  for (let at = 0; at < kept.length; at++) if (kept.charCodeAt(at) !== key[at]) return false
+  return true
+}
 
 const bytesOf = (kept: string): Buffer => Buffer.from(kept, 'latin1')
 
@@ -86,29 +106,31 @@ export class LatestRecords {
    */
   add({ topic, partition }: Source, records: Iterable<LogRecord>): void {
     const tables = this.#topics.get(topic) ?? new Map<number, Table>()
-    const table = tables.get(partition) ?? new Map<string, Entry>()
+    const table = tables.get(partition) ?? new Map()
     this.#topics.set(topic, tables.set(partition, table))
     for (const record of records) {
-      const key = record.key?.toString('latin1')
-      if (key === undefined) this.#keyless++
+      const { key } = record
+      if (key === null) this.#keyless++
       else if (record.value === null) this.#remove(table, key)
       else this.#keep(table, key, record, topic)
     }
   }
 
-  #remove(table: Table, key: string): void {
-    const entry = table.get(key)
+  #remove(table: Table, key: Buffer): void {
+    const entry = find(table, key)
     if (entry === undefined) return
-    table.delete(key)
+    table.delete(entry.slot)
     this.#size--
     this.#bytes -= entry.bytes
   }
 
-  #keep(table: Table, key: string, { offset, timestamp, value, headers, hasAppendTime }: LogRecord, topic: string) {
-    let entry = table.get(key)
+  #keep(table: Table, key: Buffer, { offset, timestamp, value, headers, hasAppendTime }: LogRecord, topic: string) {
+    let entry = find(table, key)
     if (entry === undefined) {
+      const [text, hash] = [key.toString('latin1'), hashOf(key)]
       entry = {
-        key,
+        key: text,
+        slot: table.has(hash) ? text : hash,
         offset,
         timestamp,
         start: 0,
@@ -118,7 +140,7 @@ export class LatestRecords {
         hasAppendTime: false,
         bytes: 0,
       }
-      table.set(key, entry)
+      table.set(entry.slot, entry)
       this.#size++
     }
     let bytes = key.length + value!.length
@@ -166,7 +188,8 @@ export class LatestRecords {
 
   /** Returns whether a record is still the newest of its key. */
   holds({ topic, partition }: Source, offset: number, key: Uint8Array): boolean {
-    return this.#topics.get(topic)?.get(partition)?.get(Buffer.from(key).toString('latin1'))?.offset === offset
+    const table = this.#topics.get(topic)?.get(partition)
+    return table !== undefined && find(table, Buffer.from(key))?.offset === offset
   }
 
   /**

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
+import { murmur2 } from '../../../protocol/records/partitioner.ts'
 import { LatestRecords, TooManyKeysError } from '../../../src/tools/records/latest.ts'
 
 const bytes = (data: string | number[] | null) => (data === null ? null : Buffer.from(data as string))
@@ -26,6 +27,24 @@ t.test('keys that read as the same text are told apart by their bytes', async (t
   const latest = new LatestRecords()
   latest.add(stock(0), [record(0, [0xfe], 'a'), record(1, [0xff], 'b')])
   t.strictSame(shown(latest), ['0@0 a', '0@1 b'])
+})
+
+t.test('keys with the same hash are kept apart, in any order of updates and deletions', async (t) => {
+  const keys = ['key-1k1lm24', 'key-080shvf']
+  t.equal(murmur2(Buffer.from(keys[0]!)), murmur2(Buffer.from(keys[1]!)))
+  const writes = fc.array(fc.tuple(fc.constantFrom(...keys), fc.constantFrom('value', null)), { maxLength: 12 })
+  fc.assert(
+    fc.property(writes, (all) => {
+      const latest = new LatestRecords()
+      const records = all.map(([key, value], offset) => record(offset, key, value))
+      latest.add(stock(0), records)
+      const isLive = ([key, value]: (typeof all)[number], at: number) =>
+        value !== null && all.findLastIndex(([other]) => other === key) === at
+      const live = records.filter((_, at) => isLive(all[at]!, at))
+      assert.deepEqual([[...latest.records()].map((one) => one.record), latest.size], [live, live.length])
+      assert(live.every(({ offset, key }) => latest.holds(stock(0), offset, key!)))
+    }),
+  )
 })
 
 t.test('a key counts for each partition, and partitions are merged by the timestamps that remain', async (t) => {
