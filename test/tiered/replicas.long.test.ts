@@ -96,6 +96,21 @@ for (const lost of [0, 1, 2]) {
   })
 }
 
+t.test('if all snapshots are damaged, such a leader reads only the last segments', async (t) => {
+  const topic = await simulated(t, { brokers: 3, replicas: [1, 2] })
+  const { cluster, bucket } = topic
+  await topic.write(numbered(0, 1))
+  await cluster.stop(2)
+  await cluster.waitForController()
+  await topic.write(numbered(1, 19))
+  await topic.offloaded()
+  for (const key of topic.keys('.snapshot')) bucket.objects.get(key)![9]! ^= 1
+  const read = new Set<string>()
+  bucket.faults = (_, key) => void (key.endsWith('.log') && read.add(key))
+  await electUncleanly(topic)
+  t.same([[...read], await topic.offset(-1)], [topic.keys().slice(-3), 18])
+})
+
 t.test('the objects of a topic are removed although its only replica is down at the deletion', async (t) => {
   const topic = await tiered(t, { brokers: 3 })
   await topic.fill()

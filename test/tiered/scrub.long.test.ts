@@ -38,28 +38,33 @@ t.test(
   },
 )
 
-t.test(
-  'a salvaged segment without a snapshot lists its open transactions, unless their marker may be lost',
-  async (t) => {
-    for (const [damagesBatch, open] of [
-      [false, [{ producerId: 7, currentTxnFirstOffset: 0 }]],
-      [true, []],
-    ] as const) {
-      const topic = await simulated(t)
-      const { objects } = topic.bucket
-      await beginTransaction(topic, 'v0000')
-      await topic.write(numbered(1, 7))
-      await endTransaction(topic, false)
-      await topic.offloaded()
-      objects.get(topic.keys('.snapshot')[1]!)![9]! ^= 1
-      if (damagesBatch) objects.get(topic.keys()[1]!)![73 + 70]! ^= 1
+t.test('a salvaged segment without a snapshot lists its open transactions, but none across a gap', async (t) => {
+  for (const [gap, firstOffset] of [
+    ['none', 0],
+    ['damaged', 5],
+    ['given up', 5],
+  ] as const) {
+    const topic = await simulated(t)
+    const second = (suffix: string) => topic.bucket.objects.get(topic.keys(suffix)[1]!)!
+    const giveUp = async () => {
       await topic.scrub('scrub', true)
       await topic.scrub('accept-loss')
       await topic.rounds()
-      t.has(decodeProducerSnapshot(objects.get(topic.keys('.snapshot')[1]!)!), open)
     }
-  },
-)
+    await beginTransaction(topic, 'v0000')
+    await topic.write(numbered(1, 5))
+    await beginTransaction(topic, 'v0005', 7, 1)
+    await topic.write(numbered(6, 7))
+    await endTransaction(topic, false)
+    await topic.offloaded()
+    if (gap !== 'none') second('.log')[73 + 70]! ^= 1
+    if (gap === 'given up') await giveUp()
+    second('.snapshot')[9]! ^= 1
+    await giveUp()
+    const open = { producerId: 7, lastSequence: 1, currentTxnFirstOffset: firstOffset }
+    t.has(decodeProducerSnapshot(second('.snapshot')), [open], gap)
+  }
+})
 
 t.test('the index of a salvaged segment names the batch at each of its positions', async (t) => {
   const topic = await tiered(t, { topic: { 'internal.segment.bytes': '210000' } })

@@ -51,7 +51,7 @@ export async function resume(context: TieringContext, partition: Partition, asks
 
 async function historyOf(context: TieringContext, { last, epochs }: StoredLog, start: number): Promise<RemoteHistory> {
   const catalog = context.metadata.known(last)
-  const producerSnapshot = await producersAfter(context, catalog, epochs, last)
+  const producerSnapshot = await producersAfter(context, { log: catalog, epochs }, last)
   const [first] = piecesFrom(catalog, epochs, start)
   return { logStartOffset: first?.start ?? start, offset: last.endOffset + 1, epochs, producerSnapshot }
 }

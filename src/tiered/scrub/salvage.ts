@@ -1,7 +1,11 @@
 // Finds what is intact of a lost or damaged segment, and plans a segment that has just that.
-import { decodeProducerSnapshot, encodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
+import {
+  decodeProducerSnapshot,
+  encodeProducerSnapshot,
+  type ProducerEntry,
+} from '../../../protocol/checkpoint/producer-snapshot.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
-import { BATCH_OVERHEAD, type BatchView, NO_SEQUENCE } from '../../../protocol/records/batch.ts'
+import { BATCH_OVERHEAD, type BatchView } from '../../../protocol/records/batch.ts'
 import { buildMarker, parseMarker } from '../../../protocol/records/control.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import { release } from '../../base/slabs.ts'
@@ -19,7 +23,8 @@ import { loadSnapshot, READ_BYTES, sourceOf } from './verify.ts'
 
 export const INDEX_INTERVAL_BYTES = 64 * 1024
 const MAGIC_AT = 16
-const WITHOUT_BATCH = { lastSequence: NO_SEQUENCE, lastOffset: -1, offsetDelta: 0, coordinatorEpoch: -1 }
+/** A new leader serves no client while it downloads them. */
+const MAX_REPLAYED_SEGMENTS = 3
 
 /** Offsets of a log. `segment` had them, unless none is listed. */
 export interface Wreck extends Offsets {
@@ -53,15 +58,22 @@ export async function salvage(context: TieringContext, wreck: Wreck, filler?: Fi
 /** Returns the producer state at the end of a segment, which it reads if the snapshot is lost. */
 export async function producersAfter(
   context: TieringContext,
-  log: Catalog,
-  epochs: Epochs,
+  { log, epochs }: Pick<Wreck, 'log' | 'epochs'>,
   segment: RemoteSegment,
-): Promise<Buffer> {
+  mayRead = MAX_REPLAYED_SEGMENTS,
+): Promise<Buffer | undefined> {
   const stored = await unlessLost(loadSnapshot(context, segment))
   if (stored !== undefined) return stored
+  if (mayRead === 0) {
+    const { topic, partition, endOffset: offset } = segment
+    const message = 'several producer snapshots in a row are lost; transactions that were open there count as committed'
+    context.logger.warn(message, { topic, partition, offset })
+    return undefined
+  }
   const wreck = { log, epochs, segment, start: segment.startOffset, end: segment.endOffset + 1 }
   const earlier = segmentBefore(wreck)
-  return (await salvageAfter(context, wreck, earlier && (await producersAfter(context, log, epochs, earlier)))).snapshot
+  const before = earlier && (await producersAfter(context, wreck, earlier, mayRead - 1))
+  return (await salvageAfter(context, wreck, before)).snapshot
 }
 
 const segmentBefore = ({ log, epochs, start }: Wreck): RemoteSegment | undefined =>
@@ -120,6 +132,17 @@ async function nextHeader(context: TieringContext, segment: RemoteSegment, after
   return segment.sizeBytes
 }
 
+const entryOf = (batch: BatchView): ProducerEntry => ({
+  producerId: batch.producerId,
+  epoch: batch.producerEpoch,
+  lastSequence: batch.lastSequence,
+  lastOffset: batch.lastOffset,
+  offsetDelta: batch.lastOffset - batch.baseOffset,
+  timestamp: batch.maxTimestamp,
+  coordinatorEpoch: -1,
+  currentTxnFirstOffset: batch.baseOffset,
+})
+
 class Plan {
   isAfterDamage: boolean
   readonly #wreck: Wreck
@@ -131,8 +154,8 @@ class Plan {
   readonly #storedAborts: readonly AbortedTxn[] | undefined
   readonly #aborts: AbortedTxn[] = []
   readonly #open = new Map<number, number>()
-  /** The producer epochs of those open transactions whose marker cannot have been lost. */
-  readonly #surelyOpen = new Map<number, number>()
+  /** The open transactions since the last gap, in which a marker may have been lost. */
+  readonly #surelyOpen = new Map<number, ProducerEntry>()
   #offset: number
   #sizeBytes = 0
 
@@ -148,12 +171,14 @@ class Plan {
     this.#storedAborts = storedAborts
     this.isAfterDamage = wreck.segment === undefined
     for (const entry of snapshotBefore ? decodeProducerSnapshot(snapshotBefore) : [])
-      if (entry.currentTxnFirstOffset >= 0) this.#noteOpen(entry.producerId, entry.epoch, entry.currentTxnFirstOffset)
+      if (entry.currentTxnFirstOffset >= 0) this.#noteOpen(entry)
   }
 
-  #noteOpen(producerId: number, epoch: number, offset: number): void {
-    if (!this.#open.has(producerId)) this.#open.set(producerId, offset)
-    this.#surelyOpen.set(producerId, epoch)
+  #noteOpen(entry: ProducerEntry): void {
+    const { producerId } = entry
+    const { currentTxnFirstOffset } = this.#surelyOpen.get(producerId) ?? entry
+    if (!this.#open.has(producerId)) this.#open.set(producerId, currentTxnFirstOffset)
+    this.#surelyOpen.set(producerId, { ...entry, currentTxnFirstOffset })
   }
 
   async add(batch: BatchView, position: number): Promise<void> {
@@ -169,7 +194,7 @@ class Plan {
     if (batch.isControl) {
       for (const record of readRecords(batch))
         this.#end(producerId, lastOffset, parseMarker(record)?.isCommit === false)
-    } else if (batch.isTransactional) this.#noteOpen(producerId, batch.producerEpoch, baseOffset)
+    } else if (batch.isTransactional) this.#noteOpen(entryOf(batch))
   }
 
   #place({ lastOffset, sizeInBytes }: BatchView): void {
@@ -182,15 +207,8 @@ class Plan {
     await this.#skipTo(this.#wreck.end)
     const aborts = this.#storedAborts ?? this.#aborts
     const maxTimestampMs = this.#wreck.segment?.maxTimestampMs ?? 0
-    const open = [...this.#surelyOpen].map(([producerId, epoch]) => ({
-      ...WITHOUT_BATCH,
-      producerId,
-      epoch,
-      timestamp: maxTimestampMs,
-      currentTxnFirstOffset: this.#open.get(producerId)!,
-    }))
     return {
-      snapshot: encodeProducerSnapshot(open),
+      snapshot: encodeProducerSnapshot([...this.#surelyOpen.values()]),
       maxTimestampMs,
       lost: this.#lost,
       parts: this.#parts,
@@ -214,9 +232,9 @@ class Plan {
     const start = this.#offset
     const isLost = this.isAfterDamage && start < end
     this.isAfterDamage = false
+    if (start < end) this.#surelyOpen.clear()
     if (!isLost) return
     this.#lost.push({ start, end })
-    this.#surelyOpen.clear()
     const ended =
       this.#storedAborts?.filter(({ lastOffset }) => start <= lastOffset && lastOffset < end) ??
       [...this.#open.keys()].slice(0, end - start).map((producerId, i) => ({ producerId, lastOffset: start + i }))

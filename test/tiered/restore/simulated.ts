@@ -35,9 +35,14 @@ export function restore({ cluster }: TieredTopic, given: Partial<RestoreOptions>
   return cluster.outcome(cluster.components(1).broker!.tiering!.restore(options))
 }
 
-export async function beginTransaction({ cluster }: TieredTopic, value: string, producerId = 7): Promise<void> {
+export async function beginTransaction(
+  { cluster }: TieredTopic,
+  value: string,
+  producerId = 7,
+  baseSequence = 0,
+): Promise<void> {
   const timestamp = Math.floor(cluster.world.time.wallMs())
-  const records = batchOf([value], { producerId, producerEpoch: 0, baseSequence: 0, isTransactional: true, timestamp })
+  const records = batchOf([value], { producerId, producerEpoch: 0, baseSequence, isTransactional: true, timestamp })
   const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }]
   await cluster.ask(1, API_KEY.PRODUCE, { transactionalId: 'a', acks: -1, timeoutMs: 1000, topicData }, { version: 9 })
 }
