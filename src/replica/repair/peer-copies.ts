@@ -8,6 +8,12 @@ import type { Partition } from '../partition.ts'
 import type { PeerCopy, PeerReader } from './peer-reader.ts'
 import { batchesBelow, firstSkipped } from './shared-gaps.ts'
 
+/**
+ * A compacted log is made equal to a reference. A supplier gives only the damaged offsets, and so does an outdated
+ * replica, which may have missed a tombstone or marker.
+ */
+type Role = 'reference' | 'supplier' | 'outdated'
+
 interface Offer {
   readonly piece: Piece
   readonly brokerId: number
@@ -27,12 +33,14 @@ export class PeerCopies implements CopySource {
   readonly #alwaysLive: Set<number>
   readonly #partition: Partition
   readonly #peers: PeerReader
-  /** The answers of `#hasAllDeletions` for the replicas outside the ISR. */
-  readonly #reachesLastGap = new Map<number, boolean>()
-  #lastGapEnd: number | undefined
+  readonly #damaged: Set<number>
+  readonly #rolesOutsideIsr = new Map<number, Role>()
+  #lastGapEnd: Promise<number | undefined> | undefined
   #reference: number | undefined
 
-  constructor(partition: Partition, peers: PeerReader) {
+  /** @param damaged the references in which earlier attempts have met damage; this attempt adds to them */
+  constructor(partition: Partition, peers: PeerReader, damaged = new Set<number>()) {
+    this.#damaged = damaged
     this.#partition = partition
     this.#peers = peers
     this.#alwaysLive = new Set(peers.of(partition))
@@ -60,7 +68,8 @@ export class PeerCopies implements CopySource {
 
   async read(offset: number, end: number): Promise<Piece> {
     const partition = this.#partition
-    const asked = new Set([...this.suppliers, ...this.#peers.of(partition)])
+    const live = this.#peers.of(partition)
+    const asked = new Set([...this.suppliers, ...live.filter((id) => !this.#damaged.has(id)), ...live])
     for (const id of this.#alwaysLive) if (!asked.has(id)) this.#alwaysLive.delete(id)
     let lastResort: Offer | undefined
     const withoutRecords: Offer[] = []
@@ -71,7 +80,7 @@ export class PeerCopies implements CopySource {
       if (piece === undefined) continue
       const trusted = this.#trustedPart(piece, offset)
       if (trusted === undefined) withoutRecords.push({ piece, brokerId })
-      else if (await this.#hasAllDeletions(brokerId)) return this.#take(trusted, brokerId)
+      else if ((await this.#roleOf(brokerId)) !== 'outdated') return this.#take(trusted, brokerId)
       else lastResort ??= { piece: trusted, brokerId }
     }
     if (lastResort !== undefined) return this.#takeOutdated(lastResort, offset, next)
@@ -93,12 +102,19 @@ export class PeerCopies implements CopySource {
 
   async #ask(brokerId: number, offset: number, end: number): Promise<{ piece: Piece | undefined; resumesAt: number }> {
     const copy = this.silent.has(brokerId) ? undefined : await this.#peers.read(brokerId, this.#partition, offset)
+    if (copy !== undefined && copy.resumesAt > offset) this.#avoidDamaged(brokerId)
     if (copy !== undefined && !this.#mustWaitForIsr(brokerId))
       return { ...copy, piece: pieceOf(this.#partition.log, this.#ofOwnEpochs(brokerId, copy.batches), offset, end) }
     this.silent.add(brokerId)
-    if (brokerId === this.#reference)
-      throw new ProtocolError(ErrorCode.REPLICA_NOT_AVAILABLE, `broker ${brokerId} has stopped answering`)
+    if (brokerId === this.#reference) throw stoppedAnswering(brokerId)
     return { piece: undefined, resumesAt: -1 }
+  }
+
+  /** A mix of two compacted logs can have a value without its tombstone, so the next attempt tries another reference. */
+  #avoidDamaged(brokerId: number): void {
+    if (brokerId !== this.#reference || this.#damaged.has(brokerId)) return
+    this.#damaged.add(brokerId)
+    throw new ProtocolError(ErrorCode.OPERATION_NOT_ATTEMPTED, `the log of broker ${brokerId} is damaged too`)
   }
 
   /** A replica outside the ISR may have led in an epoch whose records were never committed. */
@@ -121,23 +137,25 @@ export class PeerCopies implements CopySource {
     return batches.length === 0 ? undefined : { batches, next: batches.at(-1)!.nextOffset }
   }
 
-  /** Returns whether a replica has got every tombstone and marker that this log may have removed (ADR 14). */
-  async #hasAllDeletions(brokerId: number): Promise<boolean> {
-    const { isr, log } = this.#partition
-    if (!this.#mayHaveGaps || isr.includes(brokerId)) return true
-    this.#lastGapEnd ??= await endOfLastGap(log)
-    const reaches = this.#reachesLastGap.get(brokerId) ?? (await this.#reaches(brokerId, this.#lastGapEnd))
-    this.#reachesLastGap.set(brokerId, reaches)
-    return reaches
+  async #roleOf(brokerId: number): Promise<Role> {
+    if (!this.#mayHaveGaps) return 'supplier'
+    if (this.#partition.isr.includes(brokerId)) return 'reference'
+    const role = this.#rolesOutsideIsr.get(brokerId) ?? (await this.#probe(brokerId))
+    this.#rolesOutsideIsr.set(brokerId, role)
+    return role
   }
 
-  /** Returns whether a replica has the history of this log up to `end`. */
-  async #reaches(brokerId: number, end: number): Promise<boolean> {
+  /** Finds out whether a replica has got every tombstone and marker that this log may have removed (ADR 14). */
+  async #probe(brokerId: number): Promise<Role> {
     const { log } = this.#partition
-    if (end <= log.logStartOffset) return true
+    this.#lastGapEnd ??= endOfLastGap(log)
+    const end = await this.#lastGapEnd
+    if (end === undefined) return 'supplier'
     const copy = await this.#peers.read(brokerId, this.#partition, end - 1)
-    const [batch] = this.#ofOwnEpochs(brokerId, copy?.batches ?? [])
-    return batch !== undefined && pieceOf(log, [batch], batch.baseOffset, batch.nextOffset) !== undefined
+    if (copy === undefined) throw stoppedAnswering(brokerId)
+    const [batch] = this.#ofOwnEpochs(brokerId, copy.batches)
+    if (batch === undefined) return copy.resumesAt >= end ? 'supplier' : 'outdated'
+    return pieceOf(log, [batch], batch.baseOffset, batch.nextOffset) ? 'reference' : 'outdated'
   }
 
   /** An outdated replica has records in nearly every gap of compaction, so they prove no loss. */
@@ -150,19 +168,19 @@ export class PeerCopies implements CopySource {
 
   async #take(piece: Piece, brokerId: number): Promise<Piece> {
     this.suppliers.add(brokerId)
-    if (!(await this.#hasAllDeletions(brokerId))) this.outdated.add(brokerId)
-    else if (this.#mayHaveGaps) this.#reference ??= brokerId
+    const role = await this.#roleOf(brokerId)
+    if (role === 'outdated') this.outdated.add(brokerId)
+    if (role === 'reference') this.#reference ??= brokerId
     return piece
   }
 
   get readReference(): CopySource['readReference'] {
     const brokerId = this.#reference
-    if (brokerId === undefined) return undefined
-    return async (offset, end) => {
-      const { piece, resumesAt } = await this.#ask(brokerId, offset, end)
-      return piece ?? { batches: [], next: resumesAt > offset ? Math.min(resumesAt, end) : end, isMissing: true }
-    }
+    return brokerId === undefined ? undefined : async (offset, end) => (await this.#ask(brokerId, offset, end)).piece
   }
 }
+
+const stoppedAnswering = (brokerId: number): ProtocolError =>
+  new ProtocolError(ErrorCode.REPLICA_NOT_AVAILABLE, `broker ${brokerId} has stopped answering`)
 
 const firstRecordOf = ({ batches, next }: Piece): number => batches.find((one) => !isFiller(one))?.baseOffset ?? next

@@ -43,6 +43,7 @@ interface Job {
   problem?: string
   /** The ranges for which this broker has given up the leadership. Once is enough: the successor may be damaged too. */
   readonly handedOver: Set<number>
+  readonly damagedPeers: Set<number>
   /** Reads that wait for the end of the next attempt. */
   readonly readers: (() => void)[]
 }
@@ -71,7 +72,7 @@ export class Repairs {
   add(partition: Partition): void {
     if (this.#isClosed) return
     const known = this.#jobs.get(partition)
-    const job = known ?? { pause: undefined, pauseMs: 0, handedOver: new Set(), readers: [] }
+    const job = known ?? { pause: undefined, pauseMs: 0, handedOver: new Set(), damagedPeers: new Set(), readers: [] }
     this.#jobs.set(partition, job)
     job.pauseMs = 0
     partition.log.damage.obstacle = undefined
@@ -164,7 +165,7 @@ export class Repairs {
     const lost = this.#lostStartOf(log)
     if (peers && lost && !lost.mayBeCompacted)
       beginAt(log, await firstOffsetElsewhere(peers, partition, lost), this.#options.logger)
-    const copies = peers && new PeerCopies(partition, peers)
+    const copies = peers && new PeerCopies(partition, peers, job.damagedPeers)
     if (log.damage.obstacle === undefined) this.#noteUnanswered(partition, [])
     const ranges: DamagedRange[] = []
     const asked = log.damage.ranges

@@ -30,7 +30,13 @@ async function compacted() {
       .flatMap((batch) => Array.from(readRecords(batch), ({ key }) => String(key)))
       .sort()
       .join()
-  return { c, write, keysOn }
+  /** Returns the keys that have a value for a reader of that replica. */
+  const stateOn = (id: number) => {
+    const records = [...batches(c.bytes(id))].flatMap((batch) => [...readRecords(batch)])
+    const newest = new Map(records.sort((a, b) => a.offset - b.offset).map(({ key, value }) => [String(key), value]))
+    return [...newest].flatMap(([key, value]) => (value === null ? [] : key)).join()
+  }
+  return { c, write, keysOn, stateOn }
 }
 
 t.test('damage that the cleaner meets is repaired, and a tombstone that only it held brings no key back', async (t) => {
@@ -116,7 +122,7 @@ async function damage(c: Cluster, id: number, offset: number): Promise<void> {
  * of the deleted value. Broker 2 stops before the tombstone.
  */
 async function deletedOnLeader(segmentBytes?: string) {
-  const { c, write, keysOn } = await compacted()
+  const { c, write, keysOn, stateOn } = await compacted()
   if (segmentBytes) c.setConfig(RESOURCE.TOPIC, 't', 'internal.segment.bytes', segmentBytes)
   for (const key of ['w', 'gone', 'x', 'y', 'z']) await write(key, Buffer.of(1))
   await c.node(2).stop()
@@ -125,12 +131,6 @@ async function deletedOnLeader(segmentBytes?: string) {
   await c.run(40_000)
   await write('gone', null)
   for (const key of 'ab') await write(key, Buffer.of(1), [1])
-  /** Returns the keys that have a value for a reader of that replica. */
-  const stateOn = (id: number) => {
-    const records = [...batches(c.bytes(id))].flatMap((batch) => [...readRecords(batch)])
-    const newest = new Map(records.sort((a, b) => a.offset - b.offset).map(({ key, value }) => [String(key), value]))
-    return [...newest].flatMap(([key, value]) => (value === null ? [] : key)).join()
-  }
   return { c, write, keysOn, stateOn }
 }
 
@@ -229,12 +229,64 @@ t.test('a segment that is lost with the list of gaps returns from a replica outs
   t.same([stateOn(1), c.node(1).partition().log.damage.ranges], ['w,x,y,z,a,b', []])
 })
 
-t.test('a repair copies the tombstones that follow damage on the other replica', async (t) => {
-  const { c, stateOn } = await deletedOnLeader()
-  c.nextErrors.push({ partition: ErrorCode.INVALID_REQUEST })
+for (const [onProbe, title] of [
+  [{ errorCode: ErrorCode.KAFKA_STORAGE_ERROR }, 'fails one request'],
+  [{ errorCode: ErrorCode.CORRUPT_MESSAGE, logStartOffset: 6 }, 'is damaged at the last gap'],
+] as const)
+  t.test(`such a segment also returns if that replica ${title}`, async (t) => {
+    const { c, stateOn } = await deletedOnLeader('100')
+    c.controllerResponds = false
+    c.change({ isr: [1] })
+    let [isProbe, probes] = [false, 0]
+    c.node(1).onFetch = (request) => {
+      isProbe = request.topics[0]!.partitions[0]!.fetchOffset === 5
+      return request
+    }
+    c.node(1).onAnswer = () => (isProbe && probes++ === 0 ? onProbe : {})
+    await loseGapList(c, '3'.padStart(20, '0'))
+    t.match([probes > 0, stateOn(1)], [true, /x,y,z,a,b/])
+  })
+
+t.test('a log that was never compacted takes its lost records from a replica that is far behind', async (t) => {
+  const { c, write, keysOn } = await compacted()
+  for (const key of 'abc') await write(key, Buffer.of(1))
+  for (const id of [2, 3]) await c.node(id).stop()
+  c.fence(2)
+  c.change({ isr: [1] })
+  c.setConfig(RESOURCE.TOPIC, 't', 'min.insync.replicas', '1')
+  for (const key of 'def') await write(key, Buffer.of(1))
   c.pause(3)
-  await damage(c, 3, 3)
+  await c.start(3)
+  await loseGapList(c, ...['1', '4'].map((base) => base.padStart(20, '0')))
+  t.equal(keysOn(1), 'a,b,c,d,f')
+})
+
+t.test('nor does it take over the gaps of a replica outside the ISR', async (t) => {
+  const { c, write, keysOn } = await compacted()
+  for (const key of 'akkb') await write(key, Buffer.of(1), [2, 3])
+  c.controllerResponds = false
+  c.change({ isr: [1] })
   await damage(c, 1, 0)
   await c.run(5000)
-  t.same([stateOn(1), c.node(1).partition().log.damage.ranges], ['w,x,y,z,a,b', []])
+  t.same([keysOn(1), keysOn(2)], ['a,b,k,k', 'a,b,k'])
 })
+
+for (const [purgedOn, damagedOffset] of [
+  [1, 4],
+  [2, 2],
+] as const)
+  t.test(
+    `a repair prefers a whole replica to a damaged one, if broker ${purgedOn} has removed a tombstone`,
+    async (t) => {
+      const { c, write, stateOn } = await compacted()
+      for (const key of ['w', 'x', 'y', 'gone']) await write(key, Buffer.of(1))
+      await write('gone', null)
+      for (const key of 'ab') await write(key, Buffer.of(1), [purgedOn])
+      c.controllerResponds = false
+      c.pause(2)
+      await damage(c, 2, damagedOffset)
+      await damage(c, 1, 0)
+      await c.run(5000)
+      t.same([stateOn(1), c.node(1).partition().log.damage.lastRepairs[0]?.from], ['w,x,y,a,b', [3]])
+    },
+  )

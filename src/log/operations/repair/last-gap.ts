@@ -1,16 +1,28 @@
+import type { Offsets } from '../../../../protocol/offsets.ts'
 import type { Log } from '../../log.ts'
 import { eachFingerprint, type Fingerprint } from '../scrub/digest.ts'
 
 /**
- * Returns an offset from which the log has every tombstone and marker. After a start `log.purge` is only an upper
- * bound, so this reads the batch headers between the last damage and that bound.
- * @throws ProtocolError if they are damaged too, or change meanwhile
+ * Returns the offset from which the log has every tombstone and marker, or undefined if it shows no trace of compaction.
+ * After a start `log.purge` is only an upper bound, so this reads batch headers.
+ * @throws ProtocolError if it meets new damage, or the log changes meanwhile
  */
-export async function endOfLastGap(log: Log): Promise<number> {
-  const end = Math.min(log.purge.to, log.logEndOffset)
-  const start = Math.min(end, log.damage.ranges.at(-1)?.end ?? log.localLogStartOffset)
+export async function endOfLastGap(log: Log): Promise<number | undefined> {
+  let end = Math.min(log.purge.to, log.logEndOffset)
+  for (const damaged of log.damage.ranges.filter(({ start }) => start < end).toReversed()) {
+    const start = Math.min(damaged.end, end)
+    const gapEnd = await lastGapIn(log, { start, end })
+    // Damage may hide a gap.
+    if (gapEnd !== undefined || log.compactedTo !== undefined) return gapEnd ?? start
+    end = damaged.start
+  }
+  return lastGapIn(log, { start: log.localLogStartOffset, end })
+}
+
+async function lastGapIn(log: Log, { start, end }: Offsets): Promise<number | undefined> {
   const range = { start, end: Math.min(end, log.writtenEndOffset) }
-  let [gapEnd, next] = [start, start]
+  let gapEnd: number | undefined
+  let next = start
   const visit = (print: Fingerprint): void => {
     if (print.kind === 'compacted') gapEnd = print.end
     else if (print.start > next) gapEnd = print.start

@@ -171,7 +171,7 @@ export class SegmentRepair {
   async #readIntact(offset: number, segmentEnd: number): Promise<Piece> {
     const end = this.#old.damage.stretches.find(({ start }) => start > offset)?.start ?? segmentEnd
     const reference = await this.#source.readReference?.(offset, end)
-    if (reference !== undefined && !reference.isMissing && !reference.batches.some(isFiller)) {
+    if (reference !== undefined && !reference.batches.some(isFiller)) {
       this.#hasReferenceGaps ||=
         hasGaps(reference.batches, offset) || reference.batches.at(-1)?.nextOffset !== reference.next
       return reference
@@ -185,10 +185,7 @@ export class SegmentRepair {
     )
     this.#lent = slice?.records ?? []
     this.#readTo = slice?.next
-    // Behind its own damage, the reference may have tombstones for the values that it has supplied.
-    const ownEnd = reference?.next ?? end
-    const own = (slice?.records ?? []).flatMap((bytes) => [...batches(bytes)]).filter((one) => one.baseOffset < ownEnd)
-    return { batches: own, next: own.at(-1)?.nextOffset ?? ownEnd }
+    return { batches: slice?.records.flatMap((bytes) => [...batches(bytes)]) ?? [], next: slice?.next?.offset ?? end }
   }
 
   #write({ batches, isMissing }: Piece): void {

@@ -16,10 +16,10 @@ export interface CopySource {
   /** Reads damaged offsets from wherever they are intact. */
   read(offset: number, end: number): Promise<Piece>
   /**
-   * Reads from the one replica that a compacted log is made equal to. Without this method only the damaged offsets are
-   * replaced.
+   * Reads from the one replica that a compacted log is made equal to. Returns undefined where that replica has no copy.
+   * Without this method only the damaged offsets are replaced.
    */
-  readReference?: ((offset: number, end: number) => Promise<Piece>) | undefined
+  readReference?: ((offset: number, end: number) => Promise<Piece | undefined>) | undefined
 }
 
 /** Returns an empty batch that stands for the lost offsets [start, end), so that replicas and readers see no gap. */
