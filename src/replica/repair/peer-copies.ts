@@ -56,11 +56,11 @@ export class PeerCopies implements CopySource {
     return isCompacted(config) || compactedTo !== undefined
   }
 
-  /** Returns whether some replica has a part of the range. */
+  /** Returns whether some replica has a part of the range. A gap counts if the copy of a reference was given up halfway. */
   async hasPartOf({ start, end, mayBeCompacted }: DamagedRange): Promise<boolean> {
     for (let offset = start; offset < end;) {
       const { isMissing, batches, next } = await this.read(offset, end)
-      if (mayBeCompacted ? batches.length > 0 : !isMissing) return true
+      if (mayBeCompacted && this.#damaged.size === 0 ? batches.length > 0 : !isMissing) return true
       offset = next
     }
     return false
@@ -102,19 +102,11 @@ export class PeerCopies implements CopySource {
 
   async #ask(brokerId: number, offset: number, end: number): Promise<{ piece: Piece | undefined; resumesAt: number }> {
     const copy = this.silent.has(brokerId) ? undefined : await this.#peers.read(brokerId, this.#partition, offset)
-    if (copy !== undefined && copy.resumesAt > offset) this.#avoidDamaged(brokerId)
     if (copy !== undefined && !this.#mustWaitForIsr(brokerId))
       return { ...copy, piece: pieceOf(this.#partition.log, this.#ofOwnEpochs(brokerId, copy.batches), offset, end) }
     this.silent.add(brokerId)
     if (brokerId === this.#reference) throw stoppedAnswering(brokerId)
     return { piece: undefined, resumesAt: -1 }
-  }
-
-  /** A mix of two compacted logs can have a value without its tombstone, so the next attempt tries another reference. */
-  #avoidDamaged(brokerId: number): void {
-    if (brokerId !== this.#reference || this.#damaged.has(brokerId)) return
-    this.#damaged.add(brokerId)
-    throw new ProtocolError(ErrorCode.OPERATION_NOT_ATTEMPTED, `the log of broker ${brokerId} is damaged too`)
   }
 
   /** A replica outside the ISR may have led in an epoch whose records were never committed. */
@@ -176,7 +168,15 @@ export class PeerCopies implements CopySource {
 
   get readReference(): CopySource['readReference'] {
     const brokerId = this.#reference
-    return brokerId === undefined ? undefined : async (offset, end) => (await this.#ask(brokerId, offset, end)).piece
+    return brokerId === undefined ? undefined : (offset, end) => this.#readIntact(brokerId, offset, end)
+  }
+
+  async #readIntact(brokerId: number, offset: number, end: number): Promise<Piece | undefined> {
+    const { piece, resumesAt } = await this.#ask(brokerId, offset, end)
+    if (resumesAt <= offset || this.#damaged.has(brokerId)) return piece
+    // A mix of two compacted logs can have a value without its tombstone, so the next attempt tries another reference.
+    this.#damaged.add(brokerId)
+    throw new ProtocolError(ErrorCode.OPERATION_NOT_ATTEMPTED, `the log of broker ${brokerId} is damaged too`)
   }
 }
 
