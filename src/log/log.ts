@@ -397,7 +397,7 @@ export class Log {
 
   /** Throws a ProtocolError if `appendAsLeader` would refuse the batch because of its producer's state. */
   checkProducer(batch: BatchView, options: ProducerChecks): void {
-    checkProducers(this.#state.producers, [batch], options, this.#state.logStartOffset)
+    checkProducers(this.#state, [batch], options)
   }
 
   /**

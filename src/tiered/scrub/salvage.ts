@@ -12,6 +12,7 @@ import { release } from '../../base/slabs.ts'
 import { headerAt } from '../../log/files/disk-reader.ts'
 import type { OffsetPosition } from '../../log/segment/indexes/offset-index.ts'
 import { type AbortedTxn, decodeTxnIndex } from '../../log/segment/indexes/txn-index.ts'
+import { producerBatchOf } from '../../log/state/producers/producer-entry.ts'
 import type { TieringContext } from '../context.ts'
 import { unlessLost } from '../failures.ts'
 import type { Catalog, RemoteSegment } from '../metadata/catalog.ts'
@@ -135,10 +136,7 @@ async function nextHeader(context: TieringContext, segment: RemoteSegment, after
 const entryOf = (batch: BatchView): ProducerEntry => ({
   producerId: batch.producerId,
   epoch: batch.producerEpoch,
-  lastSequence: batch.lastSequence,
-  lastOffset: batch.lastOffset,
-  offsetDelta: batch.lastOffset - batch.baseOffset,
-  timestamp: batch.maxTimestamp,
+  ...producerBatchOf(batch),
   coordinatorEpoch: -1,
   currentTxnFirstOffset: batch.baseOffset,
 })

@@ -1,10 +1,12 @@
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { parseMarker } from '../../../../protocol/records/control.ts'
 import { readRecords } from '../../../../protocol/records/record.ts'
+import type { LogState } from '../../state/log-state.ts'
 import { firstOffset } from '../../state/producers/producer-entry.ts'
 import type { AppendOrigin, ProducerState } from '../../state/producers/producer-state.ts'
 import type { Verification } from '../../state/producers/verifications.ts'
 import type { LeaderEpochs } from '../../state/side-files/leader-epochs.ts'
+import { findForgotten } from './forgotten-batch.ts'
 import type { CheckRunner } from './validator.ts'
 
 export interface LeaderAppend extends ProducerChecks {
@@ -67,15 +69,15 @@ export function noteEpochs(epochs: LeaderEpochs, batches: readonly BatchView[]):
  * batch that is already in the log, returns the result of the original append; otherwise returns undefined.
  */
 export function checkProducers(
-  producers: ProducerState,
+  log: LogState,
   batches: readonly BatchView[],
   { origin, verification, transactionVersion = 0 }: ProducerChecks,
-  logStartOffset: number,
 ): AppendInfo | undefined {
+  const { producers, logStartOffset } = log
   for (const batch of batches) {
     if (!batch.hasProducerId) continue
     if (origin === 'client') {
-      const known = producers.findDuplicate(batch)
+      const known = producers.findDuplicate(batch) ?? findForgotten(log, batch)
       if (known !== undefined) {
         const more = { duplicate: true, logAppendTimeMs: known.timestamp }
         return appended(logStartOffset, firstOffset(known), known.lastOffset, more)

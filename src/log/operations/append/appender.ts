@@ -45,7 +45,7 @@ export class Appender {
     return log.guard(() => {
       ensureFitsSegment(batches, config)
       const bytes = this.#prepare(batches)
-      const duplicate = checkProducers(log.producers, batches, options, logStartOffset)
+      const duplicate = checkProducers(log, batches, options)
       if (duplicate !== undefined) return duplicate
       this.#appendAll(batches)
       const stamped = config['message.timestamp.type'] === 'LogAppendTime' && origin !== 'raft'

@@ -1,5 +1,5 @@
 import type { ProducerBatch } from '../../../../protocol/checkpoint/earlier-batches.ts'
-import { addToSequence, NO_PRODUCER_EPOCH, NO_SEQUENCE } from '../../../../protocol/records/batch.ts'
+import { addToSequence, type BatchView, NO_PRODUCER_EPOCH, NO_SEQUENCE } from '../../../../protocol/records/batch.ts'
 
 /**
  * How many recent batches of each producer are remembered to detect duplicates. An idempotent client has at most this
@@ -11,6 +11,13 @@ function firstSequence(batch: ProducerBatch): number {
   const first = batch.lastSequence - batch.offsetDelta
   return first >= 0 ? first : addToSequence(0x7fffffff, first + 1)
 }
+
+export const producerBatchOf = (batch: BatchView): ProducerBatch => ({
+  lastSequence: batch.lastSequence,
+  lastOffset: batch.lastOffset,
+  offsetDelta: batch.lastOffset - batch.baseOffset,
+  timestamp: batch.maxTimestamp,
+})
 
 export const firstOffset = (batch: ProducerBatch): number => batch.lastOffset - batch.offsetDelta
 
@@ -80,6 +87,15 @@ export class ProducerEntry {
   findDuplicate(epoch: number, first: number, last: number): ProducerBatch | undefined {
     if (epoch !== this.epoch) return undefined
     return this.batches.find((batch) => batch.lastSequence === last && firstSequence(batch) === first)
+  }
+
+  /** Returns the oldest remembered batch if `batch` precedes it, and the window would have had room for more. */
+  oldestAfter(batch: BatchView): ProducerBatch | undefined {
+    const oldest = this.batches[0]
+    if (oldest === undefined || this.batches.length === WINDOW || batch.producerEpoch !== this.epoch) return undefined
+    // Sequence numbers wrap after 31 bits.
+    const distance = (firstSequence(oldest) - batch.baseSequence) & 0x7fffffff
+    return distance > 0 && distance < 2 ** 30 ? oldest : undefined
   }
 }
 

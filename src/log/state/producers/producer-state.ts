@@ -11,7 +11,7 @@ import { inHashOrder, javaLongHash } from '../../../base/hash.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { AbortedTxn } from '../../segment/indexes/txn-index.ts'
 import type { ProducerMemory } from '../../shared/producer-memory.ts'
-import { ProducerEntry, toSnapshot } from './producer-entry.ts'
+import { ProducerEntry, producerBatchOf, toSnapshot } from './producer-entry.ts'
 import type { SnapshotFiles } from './producer-snapshots.ts'
 import { ProducerUndo } from './producer-undo.ts'
 import { SlicedSnapshot } from './sliced-snapshot.ts'
@@ -262,12 +262,7 @@ export class ProducerState {
     this.#sliced?.beforeChange(batch.producerId)
     const entry = this.#entryFor(batch.producerId)
     if (batch.isControl) return this.#applyMarker(entry, batch)
-    entry.add(batch.producerEpoch, {
-      lastSequence: batch.lastSequence,
-      lastOffset: batch.lastOffset,
-      offsetDelta: batch.lastOffset - batch.baseOffset,
-      timestamp: batch.maxTimestamp,
-    })
+    entry.add(batch.producerEpoch, producerBatchOf(batch))
     if (!batch.isTransactional) return undefined
     this.verifications.finish(batch.producerId)
     if (entry.txnFirstOffset === undefined) {

@@ -3,12 +3,14 @@ import fc from 'fast-check'
 import t from 'tap'
 import { decodeEarlierBatches } from '../../../../protocol/checkpoint/earlier-batches.ts'
 import { decodeProducerSnapshot } from '../../../../protocol/checkpoint/producer-snapshot.ts'
+import { ErrorCode } from '../../../../protocol/errors.ts'
 import { BatchView } from '../../../../protocol/records/batch.ts'
+import { buildBatch } from '../../../../protocol/records/build.ts'
 import { segmentFile } from '../../../../src/log/file-names.ts'
 import { batch, DIR, failOn, LogWorld, NOW_MS } from '../../world.ts'
 
 const sent = (baseSequence: number, producerId = 7) =>
-  batch({ producerId, producerEpoch: 0, baseSequence, timestamp: NOW_MS + baseSequence })
+  batch({ producerId, producerEpoch: 0, baseSequence, timestamp: NOW_MS + (baseSequence % 1000) })
 const fileAt = (offset: number, suffix = '.batches') => segmentFile(DIR, offset, suffix)
 const batchFiles = (w: LogWorld) => Object.keys(w.files()).filter((name) => name.endsWith('.batches'))
 const recognized = ({ log }: LogWorld) =>
@@ -106,6 +108,46 @@ t.test('without an intact file, a log starts and knows the last batch', async (t
     assert.deepEqual([recognized(w), batchFiles(w), w.log.damage.ranges], [ONLY_THE_LAST, [], []])
   }
   t.pass('no content has changed the log')
+})
+
+/** Appends the batches, and starts the log again without its `.batches` files. */
+async function withoutFiles(...steps: (Buffer | 'roll')[]): Promise<LogWorld> {
+  const w = new LogWorld()
+  for (const step of steps) void (step === 'roll' ? w.log.roll() : w.append(step))
+  const recoveryPoint = w.log.logEndOffset
+  await w.log.close()
+  for (const name of batchFiles(w)) w.disk.lose(`${DIR}/${name}`)
+  w.open({ clean: true, recoveryPoint })
+  return w
+}
+
+const OUT_OF_ORDER = { code: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER }
+
+t.test('without the file, a retry is found in the log, also across a roll and a wrap of the sequence', async (t) => {
+  const sequences = [0x7ffffffe, 0x7fffffff, 0]
+  const [first, second, third] = sequences.map((sequence) => sent(sequence))
+  const w = await withoutFiles(sent(0x7ffffffe, 8), first!, 'roll', batch(), second!, third!)
+  t.match(
+    sequences.map((sequence) => w.append(sent(sequence))),
+    [1, 3, 4].map((firstOffset) => ({ firstOffset, duplicate: true })),
+  )
+})
+
+t.test('a batch that was overtaken, and never stored, is still refused', async (t) => {
+  const w = await withoutFiles(sent(0, 8), sent(1), sent(2))
+  t.throws(() => w.append(sent(0)), OUT_OF_ORDER)
+})
+
+t.test('the search ends after 8 MiB, and at damage', async (t) => {
+  const large = () => buildBatch({ records: [{ timestamp: NOW_MS, key: null, value: Buffer.alloc(1_000_000) }] })
+  const apart = (count: number) => withoutFiles(sent(0), ...Array.from({ length: count }, large), sent(1))
+  t.match((await apart(7)).append(sent(0)), { firstOffset: 0, duplicate: true })
+  const far = await apart(10)
+  t.throws(() => far.append(sent(0)), OUT_OF_ORDER)
+  const damaged = await withoutFiles(batch(), sent(0), 'roll', sent(1))
+  damaged.disk.open(fileAt(0, '.log')).write(0, [Buffer.alloc(30)])
+  t.throws(() => damaged.append(sent(0)), OUT_OF_ORDER)
+  t.equal(damaged.log.failure, undefined)
 })
 
 t.test('a file is dropped if another program has replaced or removed its snapshot', async (t) => {
