@@ -38,7 +38,7 @@ export class PeerCopies implements CopySource {
   #lastGapEnd: Promise<number | undefined> | undefined
   #reference: number | undefined
 
-  /** @param damaged the references in which earlier attempts have met damage; this attempt adds to them */
+  /** @param damaged the reference that an earlier attempt has given up, if any; this attempt may add it */
   constructor(partition: Partition, peers: PeerReader, damaged = new Set<number>()) {
     this.#damaged = damaged
     this.#partition = partition
@@ -69,7 +69,8 @@ export class PeerCopies implements CopySource {
   async read(offset: number, end: number): Promise<Piece> {
     const partition = this.#partition
     const live = this.#peers.of(partition)
-    const asked = new Set([...this.suppliers, ...live.filter((id) => !this.#damaged.has(id)), ...live])
+    const preferred = live.filter((id) => partition.isr.includes(id) && !this.#damaged.has(id))
+    const asked = new Set([...this.suppliers, ...preferred, ...live])
     for (const id of this.#alwaysLive) if (!asked.has(id)) this.#alwaysLive.delete(id)
     let lastResort: Offer | undefined
     const withoutRecords: Offer[] = []
@@ -173,10 +174,10 @@ export class PeerCopies implements CopySource {
 
   async #readIntact(brokerId: number, offset: number, end: number): Promise<Piece | undefined> {
     const { piece, resumesAt } = await this.#ask(brokerId, offset, end)
-    if (resumesAt <= offset || this.#damaged.has(brokerId)) return piece
-    // A mix of two compacted logs can have a value without its tombstone, so the next attempt tries another reference.
+    if (resumesAt <= offset || this.#damaged.size > 0) return piece
+    // A mix of two compacted logs can have a value without its tombstone, so the repair tries one other reference.
     this.#damaged.add(brokerId)
-    throw new ProtocolError(ErrorCode.OPERATION_NOT_ATTEMPTED, `the log of broker ${brokerId} is damaged too`)
+    throw new ProtocolError(ErrorCode.OPERATION_NOT_ATTEMPTED, `broker ${brokerId} lacks a part of the log too`)
   }
 }
 

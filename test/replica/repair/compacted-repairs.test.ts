@@ -271,6 +271,23 @@ t.test('nor does it take over the gaps of a replica outside the ISR', async (t) 
   t.same([keysOn(1), keysOn(2)], ['a,b,k,k', 'a,b,k'])
 })
 
+t.test(
+  'a damaged in-sync replica is not given up for one outside the ISR that has removed the tombstone',
+  async (t) => {
+    const { c, write, stateOn } = await compacted()
+    for (const key of ['w', 'x', 'gone', 'y']) await write(key, Buffer.of(1))
+    await write('gone', null)
+    for (const key of 'ab') await write(key, Buffer.of(1), [3])
+    c.controllerResponds = false
+    c.change({ isr: [1, 2] })
+    c.pause(2)
+    await damage(c, 2, 0)
+    await damage(c, 1, 4)
+    await c.run(5000)
+    t.same([stateOn(1), c.node(1).partition().log.damage.ranges], ['w,x,y,a,b', []])
+  },
+)
+
 for (const [purgedOn, damagedOffset] of [
   [1, 4],
   [2, 2],

@@ -3,6 +3,7 @@ import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { MIB } from '../../../base/byte-size.ts'
 import type { Reading } from '../../files/disk-reader.ts'
 import { walk } from '../../segment/locate.ts'
+import { isValidAt } from '../../segment/scan-segment.ts'
 import type { Segment } from '../../segment/segment.ts'
 import { SuspectedDamage } from '../../segment/suspected-damage.ts'
 import type { LogState } from '../../state/log-state.ts'
@@ -14,15 +15,20 @@ const SEARCHED_BYTES = 8 * MIB
 /** Searches the log for a retried batch that a producer snapshot without its `.batches` file has left out (ADR 43). */
 export function findForgotten(log: LogState, retry: BatchView): ProducerBatch | undefined {
   const { producers, segments } = log
-  const end = producers.producers.get(retry.producerId)?.oldestAfter(retry)?.lastOffset
-  if (end === undefined || end >= (producers.snapshots.latest() ?? 0)) return undefined
+  if (producers.unlistedTo === 0) return undefined
+  const end = producers.producers.get(retry.producerId)?.oldestAfter(retry)?.lastOffset ?? producers.unlistedTo
+  if (end >= producers.unlistedTo) return undefined
   let leftBytes = SEARCHED_BYTES
   function* search(segment: Segment): Reading<ProducerBatch | undefined> {
-    const to = (yield* segment.locate(end!))?.position ?? segment.writtenBytes
-    const from = segment.offsetIndex.lastPositionUpTo(to - leftBytes)
-    leftBytes -= to - from
-    const found = yield* walk(segment, from, (stored, at) => at >= to || isSame(stored, retry))
-    return found && isSame(found.batch, retry) ? producerBatchOf(found.batch) : undefined
+    const { offsetIndex, writtenBytes } = segment
+    const from = offsetIndex.lastPositionUpTo(offsetIndex.lookup(end).position - leftBytes)
+    // With a sparse index the search begins too early, and may not reach `end`.
+    const isPast = (stored: BatchView, at: number) => stored.lastOffset >= end || at - from > 2 * SEARCHED_BYTES
+    const found = yield* walk(segment, from, (stored, at) => isPast(stored, at) || isSame(stored, retry))
+    leftBytes -= (found?.position ?? writtenBytes) - from
+    if (found === undefined || isPast(found.batch, found.position)) return undefined
+    const known = producerBatchOf(found.batch)
+    return (yield* isValidAt(found.position, writtenBytes)) ? known : undefined
   }
   try {
     for (const segment of segments.all.filter(({ baseOffset }) => baseOffset <= end).toReversed()) {

@@ -68,6 +68,8 @@ export class ProducerState {
   #untrackedMarkersEnd = 0
   /** True if the state was replayed across damage. It is then never saved, so that all snapshots can be trusted. */
   isPartial = false
+  /** The offset of the loaded snapshot if it had no list of earlier batches, and otherwise 0. */
+  unlistedTo = 0
   #memory: ProducerMemory | undefined
   #sliced: SlicedSnapshot | undefined
   readonly #undo: ProducerUndo
@@ -391,6 +393,7 @@ export class ProducerState {
     this.#unreplicated.clear()
     this.#untrackedMarkersEnd = 0
     this.isPartial = false
+    this.unlistedTo = 0
     this.#endOffset = endOffset
   }
 
@@ -458,6 +461,7 @@ export class ProducerState {
     const entries = decodeProducerSnapshot(bytes)
     const earlier = this.snapshots.earlierBatches.read(offset, bytes, this.#logger)
     this.clear(offset)
+    if (earlier === undefined) this.unlistedTo = offset
     for (const row of [...entries].sort((a, b) => a.currentTxnFirstOffset - b.currentTxnFirstOffset)) {
       const txnFirstOffset = row.currentTxnFirstOffset >= 0 ? row.currentTxnFirstOffset : undefined
       if (row.coordinatorEpoch >= 0) this.#untrackedMarkersEnd = offset

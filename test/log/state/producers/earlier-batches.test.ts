@@ -4,7 +4,7 @@ import t from 'tap'
 import { decodeEarlierBatches } from '../../../../protocol/checkpoint/earlier-batches.ts'
 import { decodeProducerSnapshot } from '../../../../protocol/checkpoint/producer-snapshot.ts'
 import { ErrorCode } from '../../../../protocol/errors.ts'
-import { BatchView } from '../../../../protocol/records/batch.ts'
+import { BatchField, BatchView } from '../../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../../protocol/records/build.ts'
 import { segmentFile } from '../../../../src/log/file-names.ts'
 import { batch, DIR, failOn, LogWorld, NOW_MS } from '../../world.ts'
@@ -136,6 +136,22 @@ t.test('without the file, a retry is found in the log, also across a roll and a 
 t.test('a batch that was overtaken, and never stored, is still refused', async (t) => {
   const w = await withoutFiles(sent(0, 8), sent(1), sent(2))
   t.throws(() => w.append(sent(0)), OUT_OF_ORDER)
+})
+
+t.test("a flipped bit does not make another producer's batch pass for it", async (t) => {
+  const w = await withoutFiles(sent(0, 6), 'roll', sent(1), sent(2))
+  w.disk.open(fileAt(0, '.log')).write(BatchField.PRODUCER_ID + 7, [Buffer.of(7)])
+  t.throws(() => w.append(sent(0)), OUT_OF_ORDER)
+})
+
+t.test('a log that has its list of earlier batches is not searched', async (t) => {
+  const w = new LogWorld()
+  for (const sequence of [1, 2]) w.append(sent(sequence))
+  w.log.roll()
+  await w.reopenClean()
+  const reads = t.capture(w.log.segments[0]!, 'readSync')
+  t.throws(() => w.append(sent(0)), OUT_OF_ORDER)
+  t.equal(reads().length, 0)
 })
 
 t.test('the search ends after 8 MiB, and at damage', async (t) => {
