@@ -12,7 +12,7 @@ const FORGOTTEN = 'OUT_OF_ORDER_SEQUENCE_NUMBER'
 const TURNS = [
   { program: 'odradek', retries: [] },
   { program: 'apache', retries: [FORGOTTEN, FORGOTTEN, 2] },
-  { program: 'odradek', retries: [FORGOTTEN, FORGOTTEN, 5] },
+  { program: 'odradek', retries: [3, 4, 5] },
   { program: 'odradek', retries: [6, 7, 8] },
 ]
 
