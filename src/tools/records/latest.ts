@@ -69,6 +69,9 @@ function isSame(kept: string, key: Buffer): boolean {
   return true
 }
 
+/** The values of a key vary in length. Without spare room they would keep moving, and fill the buffer again and again. */
+const roomFor = (length: number): number => length + (length >> 3)
+
 const bytesOf = (kept: string): Buffer => Buffer.from(kept, 'latin1')
 
 /**
@@ -162,13 +165,17 @@ export class LatestRecords {
   #store(entry: Entry, value: Buffer): void {
     if (value.length > entry.room) {
       entry.length = 0
-      if (value.length > this.#values.length - this.#used) this.#repack()
-      entry.start = this.#used
-      entry.room = value.length
-      this.#used += value.length
+      if (roomFor(value.length) > this.#values.length - this.#used) this.#repack()
+      this.#place(entry, value.length)
     }
     entry.length = value.length
     this.#values.set(value, entry.start)
+  }
+
+  #place(entry: Entry, length: number): void {
+    entry.start = this.#used
+    entry.room = roomFor(length)
+    this.#used += entry.room
   }
 
   /** Drops the bytes that no key uses. `#bytes` includes the value that is about to be stored. */
@@ -180,9 +187,7 @@ export class LatestRecords {
       for (const table of tables.values())
         for (const entry of table.values()) {
           old.copy(this.#values, this.#used, entry.start, entry.start + entry.length)
-          entry.start = this.#used
-          entry.room = entry.length
-          this.#used += entry.length
+          this.#place(entry, entry.length)
         }
   }
 
