@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>odradek</groupId>
   <artifactId>odradek-junit</artifactId>
-  <version>0.3.0</version>
+  <version>0.4.0</version>
   <name>Odradek for JUnit 5</name>
   <description>Runs a Kafka-wire-compatible broker or cluster for a test class.</description>
   <licenses>

@@ -9,7 +9,7 @@ import { drawCases, KNOWN } from './cases.js'
 import { play } from './play.js'
 import { judge, noteFor } from './verdict.js'
 
-const LAST_RELEASES = ['df1c07d', '56033c7', 'd608946']
+const LAST_RELEASES = ['56033c7', 'd608946', '246a93f']
 
 const { values, positionals } = parseArgs({
   options: {
