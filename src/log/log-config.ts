@@ -244,7 +244,7 @@ export const logConfig = configTable({
     default: DAY_MS,
     min: 1,
     update: 'cluster-wide',
-    doc: 'Milliseconds without a record after which the state of a producer is removed.',
+    doc: 'Milliseconds without a write after which the state of a producer is removed.',
   }),
 })
 

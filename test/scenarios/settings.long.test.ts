@@ -107,7 +107,7 @@ t.test('a start forgets no producer before it knows producer.id.expiration.ms', 
   for (const change of ['before the stop', 'while the broker is down', 'never']) {
     const c = await scenario(t, { brokers: 2, controllers: 1, topics: { t: { replicas: [[1]] } } })
     const raise = () => c.configure(BROKER, '', { 'producer.id.expiration.ms': String(7 * DAY_MS) }, 2)
-    const timestamp = Math.floor(c.world.time.wallMs()) - 2 * DAY_MS
+    const timestamp = Math.floor(c.world.time.wallMs())
     const write = async () => {
       const records = batchOf(['once'], { timestamp, producerId: 5, producerEpoch: 0, baseSequence: 0 })
       const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }]
@@ -117,6 +117,7 @@ t.test('a start forgets no producer before it knows producer.id.expiration.ms', 
     await write()
     await c.stop(1)
     if (change === 'while the broker is down') await raise()
+    c.world.time.setWallMs(c.world.time.wallMs() + 2 * DAY_MS)
     await c.boot(1)
     await c.allInSync()
     await write()

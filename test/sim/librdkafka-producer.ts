@@ -137,7 +137,7 @@ export class LibrdkafkaProducer {
   async #send(queue: Queue, { address, topicId }: Leader, batch: Batch): Promise<void> {
     const { topic, partition } = queue
     const records = buildBatch({
-      records: [{ timestamp: Math.floor(this.#world.time.wallMs()), key: null, value: Buffer.from(batch.value) }],
+      records: [{ timestamp: this.#world.recordTimeMs(), key: null, value: Buffer.from(batch.value) }],
       producerId: this.#producerId,
       producerEpoch: this.#epoch,
       baseSequence: batch.sequence,

@@ -207,7 +207,7 @@ export class Producer {
   }
 
   #encode({ values, sequence }: Batch): Buffer {
-    const timestamp = Math.floor(this.#world.time.wallMs())
+    const timestamp = this.#world.recordTimeMs()
     const producer =
       this.#producerId < 0 ? {} : { producerId: this.#producerId, producerEpoch: this.#epoch, baseSequence: sequence }
     return buildBatch({

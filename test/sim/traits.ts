@@ -98,6 +98,10 @@ const TRAITS = {
     throttledSide: [USUAL, USUAL, USUAL, 'leader', 'leader', 'follower'] as const,
     hasLibrdkafka: HALF,
   },
+  backfill: {
+    /** The idempotent and transactional producers date their records back by this much. */
+    recordAgeMs: [0, 0, 2 * 86_400_000],
+  },
 }
 
 type Table = typeof TRAITS
@@ -112,7 +116,7 @@ function choose(pick: (values: readonly unknown[], section: string) => unknown):
 
 export const NO_TRAITS: Traits = choose(([first]) => first)
 
-const APART = ['threads', 'settings', 'replication']
+const APART = ['threads', 'settings', 'replication', 'backfill']
 
 /** @param apart draws the sections that only some runs have. A section without a generator is off. */
 export const drawTraits = (random: SeededRandom, apart: Readonly<Record<string, SeededRandom>> = {}): Traits =>

@@ -232,7 +232,8 @@ export class Workload {
   }
 
   #checkRemoval(topic: string, history: PartitionHistory, from: number, to: number): void {
-    if (!isCompacted(topic)) checkExpired(history, from, to, this.#world.time.wallMs())
+    const { recordAgeMs } = this.#world.traits.backfill
+    if (!isCompacted(topic)) checkExpired(history, from, to, this.#world.time.wallMs() + recordAgeMs)
   }
 
   #startClients(topic: string, partition: number): void {

@@ -121,6 +121,7 @@ export class World {
           threads: this.threadRandom,
           settings: new SeededRandom(seed + SETTINGS_SALT).fork(),
           replication: new SeededRandom(seed + 2 * SETTINGS_SALT).fork(),
+          backfill: new SeededRandom(seed + 3 * SETTINGS_SALT).fork(),
         }
       : {}
     this.traits = hasTraits ? drawTraits(this.random.fork(), apart) : NO_TRAITS
@@ -134,6 +135,11 @@ export class World {
         this.traits.machines.splitsInput && this.#latency.below(16) === 0 ? 1 + this.#latency.below(bytes) : bytes,
       acceptsRange: (bytes) => bytes >= MIN_RANGE_BYTES,
     })
+  }
+
+  /** The timestamp that a producer gives a new record. */
+  recordTimeMs(): number {
+    return Math.floor(this.time.wallMs()) - this.traits.backfill.recordAgeMs
   }
 
   addNode(id: number, flags: Readonly<Record<string, string>>, options?: SimNodeOptions): SimNode {

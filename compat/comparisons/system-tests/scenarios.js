@@ -14,8 +14,6 @@ const SEED = Number(process.env.SEED ?? 1)
 const JARS = fileURLToPath(new URL('target/jars/*', import.meta.url))
 const FAULTS_MS = 80_000
 const SETTLE_MS = 180_000
-/** The smoke test dates its records two days back. After a restart, Apache Kafka too would take their producer for expired. */
-const CONFIG = { 'producer.id.expiration.ms': `${7 * 86_400_000}` }
 const SMOKE_TOPICS = 'data echo max min min-suppressed min-raw dif sum sws-raw sws-suppressed cnt avg tagg fk'.split(
   ' ',
 )
@@ -27,36 +25,31 @@ const endOf = ({ stdout, stderr }) =>
 /** Runs `task` with a function that starts a class of the jars. Those programs are killed afterwards. */
 const withPrograms = (topics, task) => {
   const random = new SeededRandom(SEED)
-  return withThreeNodes(
-    random,
-    topics,
-    async (nodes) => {
-      const programs = []
-      const flags = [
-        ...SHORT_LIVED_JVM,
-        '-Dorg.slf4j.simpleLogger.defaultLogLevel=error',
-        `-Djava.io.tmpdir=${nodes.dir}`,
-      ]
-      const java = (name, ...args) => {
-        programs.push(new Program({ command: ['java', ...flags, '-cp', JARS, `org.apache.kafka.${name}`], args }))
-        return programs.at(-1)
-      }
-      const fileWith = (name, properties) => {
-        writeFileSync(join(nodes.dir, name), propertiesText(properties))
-        return join(nodes.dir, name)
-      }
-      const faults = () => {
-        const endMs = Date.now() + FAULTS_MS
-        return causeFaults(nodes, random, Object.keys(topics), () => Date.now() < endMs)
-      }
-      try {
-        await task({ nodes, servers: nodes.bootstrap.join(), java, fileWith, faults })
-      } finally {
-        await Promise.all(programs.map((program) => program.kill()))
-      }
-    },
-    CONFIG,
-  )
+  return withThreeNodes(random, topics, async (nodes) => {
+    const programs = []
+    const flags = [
+      ...SHORT_LIVED_JVM,
+      '-Dorg.slf4j.simpleLogger.defaultLogLevel=error',
+      `-Djava.io.tmpdir=${nodes.dir}`,
+    ]
+    const java = (name, ...args) => {
+      programs.push(new Program({ command: ['java', ...flags, '-cp', JARS, `org.apache.kafka.${name}`], args }))
+      return programs.at(-1)
+    }
+    const fileWith = (name, properties) => {
+      writeFileSync(join(nodes.dir, name), propertiesText(properties))
+      return join(nodes.dir, name)
+    }
+    const faults = () => {
+      const endMs = Date.now() + FAULTS_MS
+      return causeFaults(nodes, random, Object.keys(topics), () => Date.now() < endMs)
+    }
+    try {
+      await task({ nodes, servers: nodes.bootstrap.join(), java, fileWith, faults })
+    } finally {
+      await Promise.all(programs.map((program) => program.kill()))
+    }
+  })
 }
 
 /** Returns the lines of JSON with this name that a verifiable client has printed. */

@@ -1,8 +1,9 @@
 // After a restart, a leader must recognize the retry of each batch that it had stored and not yet answered (ADR 43).
 // Each program writes the numbers from 0 on, a thousand a second, to the partitions in turn. When its input ends, it waits
 // for all answers, and prints `sent COUNT`. It prints `failed: REASON` for each error, and `acknowledged` for every 500th record
-// whose answer has taken less than half a second.
+// whose answer has taken less than half a second. It dates its records back by its last argument, in milliseconds.
 import assert from 'node:assert/strict'
+import { setTimeout as pass } from 'node:timers/promises'
 import { SeededRandom } from '../../../dist/src/testing/seeded-random.js'
 import { Program } from '../../../dist/test/node/broker-process.js'
 import { scenario } from '../../lib/runner.js'
@@ -10,6 +11,9 @@ import { harmsOf, recordsOf, restartAll, withThreeNodes } from '../../lib/three-
 import { STEADY_COMMANDS } from './programs.js'
 
 const RESTARTS = Number(process.env.RESTARTS ?? 20)
+const KILLS = Number(process.env.KILLS ?? 10)
+/** The old records are older than `producer.id.expiration.ms`. */
+const AGES_MS = { old: 2 * 86_400_000, fresh: 0 }
 const PARTITIONS = 6
 const LIBRARIES = Object.keys(STEADY_COMMANDS)
 
@@ -28,33 +32,56 @@ async function outcomeOf(nodes, library, program) {
   return { library, sent, failure, ...harmsOf(await recordsOf(nodes, library), sent) }
 }
 
-scenario(
-  `${LIBRARIES.join(', ')}: all three nodes restart ${RESTARTS} times`,
-  ({ note }) =>
-    withThreeNodes(
-      new SeededRandom(1),
-      Object.fromEntries(LIBRARIES.map((name) => [name, PARTITIONS])),
-      async (nodes) => {
-        const programs = LIBRARIES.map(
-          (name) =>
-            new Program({ command: STEADY_COMMANDS[name], args: [nodes.bootstrap.join(), name, `${PARTITIONS}`] }),
-        )
-        try {
-          for (let count = 0; count <= RESTARTS; count++) {
-            if (count > 0) await restartAll(nodes)
-            await Promise.all(programs.map(goesOn))
-          }
-          const outcomes = await Promise.all(LIBRARIES.map((name, at) => outcomeOf(nodes, name, programs[at])))
-          for (const { library, sent, lost, duplicates, failure = 'no error' } of outcomes)
-            note(`${library}: ${sent} records, ${lost} lost, ${duplicates} duplicates, ${failure}`)
-          assert.deepEqual(
-            outcomes.filter(({ lost, duplicates, failure }) => lost > 0 || duplicates > 0 || failure),
-            [],
-          )
-        } finally {
-          await Promise.all(programs.map((program) => program.kill()))
-        }
-      },
-    ),
-  { deadlineMs: 120_000 + RESTARTS * 40_000 },
-)
+/** Two leaders die with batches that wait for the third node. They return after their sessions, and the third dies. */
+async function killInTurn({ all }, round) {
+  const third = all[round % all.length]
+  const leaders = all.filter((node) => node !== third)
+  third.pause()
+  await pass(300)
+  await Promise.all(leaders.map((node) => node.kill()))
+  third.resume()
+  await pass(13_000)
+  const started = Promise.all(leaders.map((node) => node.start()))
+  await pass(1000)
+  await third.kill()
+  await Promise.all([started, third.start()])
+}
+
+async function writeThrough(nodes, { interrupt, times, ageMs }, note) {
+  const programs = LIBRARIES.map((name) => {
+    const args = [nodes.bootstrap.join(), name, `${PARTITIONS}`, `${ageMs}`]
+    return new Program({ command: STEADY_COMMANDS[name], args })
+  })
+  try {
+    for (let count = 0; count <= times; count++) {
+      if (count > 0) await interrupt(nodes, count)
+      await Promise.all(programs.map(goesOn))
+    }
+    const outcomes = await Promise.all(LIBRARIES.map((name, at) => outcomeOf(nodes, name, programs[at])))
+    for (const { library, sent, lost, duplicates, failure = 'no error' } of outcomes)
+      note(`${library}: ${sent} records, ${lost} lost, ${duplicates} duplicates, ${failure}`)
+    assert.deepEqual(
+      outcomes.filter(({ lost, duplicates, failure }) => lost > 0 || duplicates > 0 || failure),
+      [],
+    )
+  } finally {
+    await Promise.all(programs.map((program) => program.kill()))
+  }
+}
+
+const EVENTS = {
+  [`all three nodes restart ${RESTARTS} times`]: { interrupt: restartAll, times: RESTARTS },
+  [`all three nodes are killed in turn ${KILLS} times`]: { interrupt: killInTurn, times: KILLS },
+}
+const topics = Object.fromEntries(LIBRARIES.map((name) => [name, PARTITIONS]))
+
+for (const [event, { interrupt, times }] of Object.entries(EVENTS)) {
+  for (const [age, ageMs] of times > 0 ? Object.entries(AGES_MS) : []) {
+    const task = (note) => (nodes) => writeThrough(nodes, { interrupt, times, ageMs }, note)
+    scenario(
+      `${LIBRARIES.join(', ')} with ${age} records: ${event}`,
+      ({ note }) => withThreeNodes(new SeededRandom(1), topics, task(note)),
+      { deadlineMs: 120_000 + times * 60_000 },
+    )
+  }
+}

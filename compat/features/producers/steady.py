@@ -6,7 +6,7 @@ import time
 
 from confluent_kafka import KafkaException, Producer
 
-bootstrap, topic, partitions = sys.argv[1:]
+bootstrap, topic, partitions, age_ms = sys.argv[1:]
 
 
 def report(error, message):
@@ -22,7 +22,8 @@ reader.start()
 sent = 0
 try:
     while reader.is_alive():
-        producer.produce(topic, str(sent), partition=sent % int(partitions))
+        timestamp = int(time.time() * 1000) - int(age_ms)
+        producer.produce(topic, str(sent), partition=sent % int(partitions), timestamp=timestamp)
         sent += 1
         producer.poll(0)
         time.sleep(0.001)

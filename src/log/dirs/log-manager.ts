@@ -493,10 +493,9 @@ export class LogManager {
   }
 
   #expireProducers(): void {
-    const nowMs = this.environment.clock.wallMs()
     for (const { producers } of this.#table.every()) {
       producers.expirationMs = this.#producerExpirationMs
-      producers.removeExpired(nowMs)
+      producers.removeExpired()
     }
   }
 

@@ -8,9 +8,11 @@ import { type CheckOptions, checkSegment, type LogParts } from './damage/check-s
 import { ProducerState } from './producers/producer-state.ts'
 
 /** Returns an empty producer state that can load the snapshots of `producers` without changing it. Release it. */
-export const scratchProducers = ({ environment }: LogParts, { snapshots }: ProducerState): ProducerState =>
+export const scratchProducers = ({ environment, segments }: LogParts, { snapshots }: ProducerState): ProducerState =>
   new ProducerState({
     snapshots,
+    segments,
+    clock: environment.clock,
     logger: environment.logger,
     expirationMs: Number.POSITIVE_INFINITY,
     memory: environment.producerMemory,
@@ -27,7 +29,7 @@ export function* replayProducers(
   end: number,
   logEndOffset = end,
 ): FilesReading<void> {
-  producers.loadSnapshot(Math.min(logStartOffset, end), end, log.environment.clock.wallMs())
+  producers.loadSnapshot(Math.min(logStartOffset, end), end)
   yield* replayTo(log, producers, end, logEndOffset)
 }
 

@@ -169,7 +169,7 @@ export class TransactionWorkload {
           versions: this.#pick(
             this.#level === EPOCH_BUMP_LEVEL ? [...OLD_CLIENTS, ...NEW_CLIENTS, ...NEW_CLIENTS] : OLD_CLIENTS,
           ),
-          nowMs: () => this.#world.time.wallMs(),
+          nowMs: () => this.#world.recordTimeMs(),
           mayBeFenced: () => context.isReplaced() || !this.#coordinators.isSettled,
         })
         await client.init()

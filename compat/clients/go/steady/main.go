@@ -15,6 +15,7 @@ import (
 
 func main() {
 	partitions, _ := strconv.Atoi(os.Args[3])
+	ageMs, _ := strconv.Atoi(os.Args[4])
 	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(os.Args[1], ",")...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
 		panic(err)
@@ -28,6 +29,7 @@ func main() {
 	for ; input.Err() == nil; sent++ {
 		isReported, sentAt := sent%500 == 0, time.Now()
 		record := &kgo.Record{Topic: os.Args[2], Partition: int32(sent % partitions), Value: []byte(strconv.Itoa(sent))}
+		record.Timestamp = sentAt.Add(-time.Duration(ageMs) * time.Millisecond)
 		client.Produce(context.Background(), record, func(_ *kgo.Record, err error) {
 			if err != nil {
 				fmt.Println("failed:", err)

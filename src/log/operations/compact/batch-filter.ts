@@ -52,7 +52,7 @@ export interface FilterOptions {
  */
 export function* filterBatch(batch: BatchView, options: FilterOptions, spareBytes: number): Steps<Buffer | undefined> {
   const canDiscard = options.transactions.canDiscard(batch)
-  const mustStay = isLastOfProducer(batch, options.producers) || batch.nextOffset === options.end
+  const mustStay = isStateOfProducer(batch, options.producers) || batch.nextOffset === options.end
   const isDue = options.mayPurge && batch.hasDeleteHorizon && batch.deleteHorizonMs <= options.nowMs
   if (canDiscard && isDue && batch.isControl && batch.recordCount > 0) options.onPurged(batch.nextOffset)
   if (canDiscard && (isDue || !batch.isControl)) return mustStay ? emptyBatchLike(batch) : undefined
@@ -132,13 +132,13 @@ function horizonOf({ nowMs, deleteRetentionMs }: FilterOptions): number | undefi
 }
 
 /**
- * Returns whether compaction must keep this batch so that the producer's state can be rebuilt after a restart. Normally
- * the producer's last data batch is kept. If the producer has no data batches, a transaction marker with the producer's
- * current epoch is kept instead.
+ * Returns whether compaction must keep this batch so that the producer's state can be rebuilt after a restart. The data
+ * batches that the producer may still retry are kept, so that a replica that copies the log knows them too. If the
+ * producer has no data batches, a transaction marker with the producer's current epoch is kept instead.
  */
-function isLastOfProducer(batch: BatchView, producers: ReadonlyMap<number, ProducerEntry>): boolean {
+function isStateOfProducer(batch: BatchView, producers: ReadonlyMap<number, ProducerEntry>): boolean {
   const producer = batch.hasProducerId ? producers.get(batch.producerId) : undefined
   if (producer === undefined) return false
-  if (producer.lastOffset >= 0) return batch.lastOffset === producer.lastOffset
+  if (producer.lastOffset >= 0) return producer.batches.some(({ lastOffset }) => lastOffset === batch.lastOffset)
   return batch.isControl && batch.producerEpoch === producer.epoch
 }

@@ -273,7 +273,7 @@ export class SegmentRepair {
     if (!this.#completes(replayed)) return
     replayed.takeSnapshot()
     log.writeQueued()
-    producers.loadSnapshot(log.logStartOffset, replayed.endOffset, log.environment.clock.wallMs())
+    producers.loadSnapshot(log.logStartOffset, replayed.endOffset)
     runAtOnce(this.#writeAborts(runFilesSync(log.environment.files, replayTo(log, producers, log.logEndOffset))))
     producers.onHighWatermark(log.highWatermark)
   }

@@ -139,7 +139,7 @@ export class LogTruncator {
     this.#roller.addSegment(offset)
     log.segments.active.cutNames(asideDirs)
     if (mustSync) log.segments.active.syncCut()
-    log.producers.loadSnapshot(offset, offset, log.environment.clock.wallMs())
+    log.producers.loadSnapshot(offset, offset)
     log.logStartOffset = history?.logStartOffset ?? offset
     this.#afterTruncation(offset)
   }

@@ -103,6 +103,8 @@ class Loader {
     this.#snapshots.load([...files.names])
     this.#producers = new ProducerState({
       snapshots: this.#snapshots,
+      segments: this.#segments,
+      clock: environment.clock,
       logger: environment.logger,
       expirationMs: producerIdExpirationMs,
       memory: environment.producerMemory,
@@ -197,8 +199,9 @@ class Loader {
   *loadProducers(isReplayed: boolean): FilesReading<void> {
     const { logStartOffset, facts, suspects, parts } = this.#survey
     const endOffset = this.#endOffset
+    // Apache Kafka also removes the snapshot at the log start, and so forgets a backfill that retention has caught up with.
     this.#snapshots.removeWhere(
-      (offset) => offset > endOffset || (offset <= logStartOffset && offset > 0 && !isReplayed),
+      (offset) => offset > endOffset || (offset < logStartOffset && offset > 0 && !isReplayed),
     )
     if (isReplayed && this.#producers.endOffset === endOffset) return
     // A clean shutdown leaves a producer snapshot. If there is none, assume, as Apache Kafka does, that the log was

@@ -36,6 +36,8 @@ export class ProducerEntry {
   lastTimestamp = -1
   /** When the broker last changed or loaded this entry. Unlike `lastTimestamp`, a client cannot choose it. */
   activeSeconds = 0
+  /** The monotonic time by which this replica had stored the producer's latest batch or marker. */
+  writtenMs = 0
   /** First offset of the open transaction; undefined if there is none. */
   txnFirstOffset: number | undefined
 
@@ -54,6 +56,7 @@ export class ProducerEntry {
     this.batches = other.batches.slice()
     this.coordinatorEpoch = other.coordinatorEpoch
     this.lastTimestamp = other.lastTimestamp
+    this.writtenMs = other.writtenMs
     this.txnFirstOffset = other.txnFirstOffset
   }
 

@@ -9,7 +9,10 @@ import type { Steps } from '../../../../protocol/steps.ts'
 import { assert } from '../../../base/assert.ts'
 import { inHashOrder, javaLongHash } from '../../../base/hash.ts'
 import type { Logger } from '../../../base/logger.ts'
+import { ageMs, type Clock } from '../../../base/time.ts'
 import type { AbortedTxn } from '../../segment/indexes/txn-index.ts'
+import type { Segment } from '../../segment/segment.ts'
+import type { Segments } from '../../segment/segments.ts'
 import type { ProducerMemory } from '../../shared/producer-memory.ts'
 import { ProducerEntry, producerBatchOf, toSnapshot } from './producer-entry.ts'
 import type { SnapshotFiles } from './producer-snapshots.ts'
@@ -37,6 +40,8 @@ export interface CompletedTxn extends AbortedTxn {
 
 export interface ProducerStateOptions {
   snapshots: SnapshotFiles
+  segments: Segments
+  clock: Clock
   logger: Logger
   /** The time after which an idle producer is forgotten (`producer.id.expiration.ms`). */
   expirationMs: number
@@ -51,6 +56,8 @@ export interface ProducerStateOptions {
 export class ProducerState {
   readonly snapshots: SnapshotFiles
   verifications = new Verifications()
+  readonly #segments: Segments
+  readonly #clock: Clock
   readonly #logger: Logger
   /** Time after which an idle producer is forgotten. */
   expirationMs: number
@@ -76,6 +83,8 @@ export class ProducerState {
 
   constructor(options: ProducerStateOptions) {
     this.snapshots = options.snapshots
+    this.#segments = options.segments
+    this.#clock = options.clock
     this.#logger = options.logger
     this.#memory = options.memory
     this.#undo = new ProducerUndo(options.memory)
@@ -263,6 +272,7 @@ export class ProducerState {
   #apply(batch: BatchView): CompletedTxn | undefined {
     this.#sliced?.beforeChange(batch.producerId)
     const entry = this.#entryFor(batch.producerId)
+    entry.writtenMs = this.#clock.monotonicMs()
     if (batch.isControl) return this.#applyMarker(entry, batch)
     entry.add(batch.producerEpoch, producerBatchOf(batch))
     if (!batch.isTransactional) return undefined
@@ -345,10 +355,12 @@ export class ProducerState {
   }
 
   /** Removes producers that have been idle for too long and have no transaction open. */
-  removeExpired(nowMs: number): void {
-    this.verifications.removeOlderThan(nowMs - this.expirationMs)
+  removeExpired(): void {
+    const [wallMs, monotonicMs] = [this.#clock.wallMs(), this.#clock.monotonicMs()]
+    this.verifications.removeOlderThan(wallMs - this.expirationMs)
     for (const entry of this.#producers.values()) {
-      if (this.#isExpired(entry.lastTimestamp, entry.txnFirstOffset, nowMs)) this.#remove(entry)
+      if (this.#isExpired(entry.txnFirstOffset, monotonicMs - entry.writtenMs, wallMs - entry.lastTimestamp))
+        this.#remove(entry)
     }
   }
 
@@ -380,8 +392,9 @@ export class ProducerState {
     this.#memory = undefined
   }
 
-  #isExpired(timestamp: number, txnFirstOffset: number | undefined, nowMs: number): boolean {
-    return txnFirstOffset === undefined && nowMs - timestamp >= this.expirationMs
+  /** Apache Kafka asks only for the age of the last record, and so forgets a producer in the middle of a backfill. */
+  #isExpired(txnFirstOffset: number | undefined, idleMs: number, recordAgeMs: number): boolean {
+    return txnFirstOffset === undefined && Math.min(idleMs, recordAgeMs) >= this.expirationMs
   }
 
   clear(endOffset: number): void {
@@ -439,7 +452,7 @@ export class ProducerState {
    * snapshot is tried instead.
    * @returns the offset from which the caller must replay the log to bring the producer state up to date
    */
-  loadSnapshot(logStartOffset: number, endOffset: number, nowMs: number): number {
+  loadSnapshot(logStartOffset: number, endOffset: number): number {
     for (;;) {
       const offset = this.snapshots.latest(endOffset)
       if (offset === undefined) {
@@ -447,7 +460,7 @@ export class ProducerState {
         return logStartOffset
       }
       try {
-        this.#restore(offset, nowMs)
+        this.#restore(offset)
         return offset
       } catch (error) {
         if (!(error instanceof DecodeError)) throw error
@@ -456,17 +469,30 @@ export class ProducerState {
     }
   }
 
-  #restore(offset: number, nowMs: number): void {
+  /**
+   * Returns a function for the time that has at least passed since the batch at an offset was stored. A snapshot has no
+   * such time, but the batch's segment, and each later one, was modified no earlier.
+   */
+  #idleTimes(): (offset: number) => number {
+    const ages = new Map<Segment, number>()
+    const ageOf = ({ modifiedMs }: Segment): number => Math.max(0, ageMs(this.#clock, modifiedMs))
+    return (offset) => ages.getOrInsertComputed(this.#segments.holding(offset) ?? this.#segments.first, ageOf)
+  }
+
+  #restore(offset: number): void {
     const bytes = this.snapshots.read(offset)
     const entries = decodeProducerSnapshot(bytes)
     const earlier = this.snapshots.earlierBatches.read(offset, bytes, this.#logger)
     this.clear(offset)
     if (earlier === undefined) this.unlistedTo = offset
+    const [wallMs, monotonicMs, idleSince] = [this.#clock.wallMs(), this.#clock.monotonicMs(), this.#idleTimes()]
     for (const row of [...entries].sort((a, b) => a.currentTxnFirstOffset - b.currentTxnFirstOffset)) {
       const txnFirstOffset = row.currentTxnFirstOffset >= 0 ? row.currentTxnFirstOffset : undefined
       if (row.coordinatorEpoch >= 0) this.#untrackedMarkersEnd = offset
-      if (this.#isExpired(row.timestamp, txnFirstOffset, nowMs)) continue
+      const idleMs = idleSince(row.lastOffset)
+      if (this.#isExpired(txnFirstOffset, idleMs, wallMs - row.timestamp)) continue
       const entry = this.#entryFor(row.producerId)
+      entry.writtenMs = monotonicMs - idleMs
       const { lastSequence, lastOffset, offsetDelta, timestamp } = row
       entry.epoch = row.epoch
       const last = { lastSequence, lastOffset, offsetDelta, timestamp }

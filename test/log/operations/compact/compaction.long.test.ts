@@ -128,7 +128,7 @@ t.test(
 )
 
 t.test(
-  'compaction keeps the last batch of an active producer even if it removes all records from that batch',
+  'compaction keeps the batches that an active producer may retry, even if it removes all their records',
   async (t) => {
     const w = new LogWorld(COMPACT)
     put(w, 'a=1', { producerId: 7, producerEpoch: 0, baseSequence: 0 })
@@ -140,10 +140,15 @@ t.test(
     t.same(
       stored(w).map(({ lastOffset, lastSequence, recordCount }) => [lastOffset, lastSequence, recordCount]),
       [
+        [0, 0, 0],
         [1, 1, 0],
         [3, -1, 1],
       ],
     )
+    const copy = new LogWorld(COMPACT)
+    copy.log.appendAsFollower(Buffer.concat([...w.log.batches()]), { leaderEpoch: 0 })
+    put(copy, 'a=1', { producerId: 7, producerEpoch: 0, baseSequence: 0 })
+    t.equal(content(copy), '3:a=4', 'a replica that has copied the log recognizes the retry')
     w.reopenUnclean()
     t.throws(() => put(w, 'a=5', { producerId: 7, producerEpoch: 0, baseSequence: 3 }), { code: 45 })
     put(w, 'a=5', { producerId: 7, producerEpoch: 0, baseSequence: 2 })
@@ -283,7 +288,7 @@ t.test(
       put(w, text)
       await compact(w)
       await w.time.run(DAY_MS)
-      w.log.producers.removeExpired(w.time.wallMs() + DAY_MS)
+      w.log.producers.removeExpired()
     }
     t.notOk(stored(w).some((batch) => batch.isControl && batch.recordCount > 0))
     const log = w.reopenUnclean({ recoveryPoint: 1 })

@@ -2,16 +2,18 @@ import t, { type Test } from 'tap'
 import { BatchView } from '../../../../protocol/records/batch.ts'
 import { buildMarker } from '../../../../protocol/records/control.ts'
 import { silentLogger } from '../../../../src/base/logger.ts'
+import { Segments } from '../../../../src/log/segment/segments.ts'
 import { SnapshotFiles } from '../../../../src/log/state/producers/producer-snapshots.ts'
 import { type AppendOrigin, ProducerState } from '../../../../src/log/state/producers/producer-state.ts'
-import { MemoryDisk } from '../../../../src/testing/memory-disk.ts'
-import { type BatchSpec, batch, NOW_MS } from '../../world.ts'
+import { type BatchSpec, batch, LogWorld, NOW_MS } from '../../world.ts'
 
 const DAY = 86_400_000
 const MAX = 0x7fffffff
 
 class World {
-  readonly disk = new MemoryDisk()
+  readonly #around = new LogWorld()
+  readonly time = this.#around.time
+  readonly disk = this.#around.disk
   readonly snapshots = new SnapshotFiles({ disk: this.disk, dir: '/d', isClosed: false })
   state = this.create()
   #end = 0
@@ -21,7 +23,15 @@ class World {
   }
 
   create(): ProducerState {
-    return new ProducerState({ snapshots: this.snapshots, logger: silentLogger, expirationMs: DAY })
+    const segments = new Segments()
+    segments.add(this.#around.log.segments[0]!)
+    return new ProducerState({
+      snapshots: this.snapshots,
+      segments,
+      clock: this.time,
+      logger: silentLogger,
+      expirationMs: DAY,
+    })
   }
 
   view(spec: BatchSpec): BatchView {
@@ -55,7 +65,7 @@ class World {
   reload(end = this.#end): number {
     this.snapshots.load(this.disk.list('/d').map(({ name }) => name))
     this.state = this.create()
-    return this.state.loadSnapshot(0, end, NOW_MS)
+    return this.state.loadSnapshot(0, end)
   }
 }
 
@@ -129,9 +139,11 @@ t.test('an idle producer expires, unless it has a transaction open', async (t) =
   const w = new World()
   w.append({ baseSequence: 0, timestamp: NOW_MS })
   w.append({ producerId: 2, baseSequence: 0, timestamp: NOW_MS, isTransactional: true })
-  w.state.removeExpired(NOW_MS + DAY - 1)
+  w.time.advance(DAY - 1)
+  w.state.removeExpired()
   t.same([...w.state.producers.keys()], [1, 2])
-  w.state.removeExpired(NOW_MS + DAY)
+  w.time.advance(1)
+  w.state.removeExpired()
   t.same([...w.state.producers.keys()], [2])
 })
 
@@ -193,7 +205,8 @@ t.test('a pending transaction verification is removed by a transaction marker, o
   w.marker(1, 0, false)
   t.equal(w.state.verifications.get(1), undefined)
   w.state.startVerification(wanted)
-  w.state.removeExpired(NOW_MS + DAY)
+  w.time.advance(DAY)
+  w.state.removeExpired()
   t.equal(w.state.verifications.get(1), undefined)
 })
 
@@ -318,10 +331,11 @@ t.test('the entries of a producer snapshot are in the iteration order of a Java 
 
 t.test('expired producers are not loaded from a producer snapshot', async (t) => {
   const w = new World()
-  w.append({ producerId: 1, baseSequence: 0, timestamp: NOW_MS - DAY })
-  w.append({ producerId: 2, baseSequence: 0, timestamp: NOW_MS - DAY + 1 })
+  w.append({ producerId: 1, baseSequence: 0, timestamp: NOW_MS })
+  w.append({ producerId: 2, baseSequence: 0, timestamp: NOW_MS + 1 })
   w.append({ producerId: 3, baseSequence: 0, timestamp: NOW_MS - DAY, isTransactional: true })
   w.state.takeSnapshot()
+  w.time.advance(DAY)
   w.reload()
   t.same([...w.state.producers.keys()].sort(), [2, 3])
 })

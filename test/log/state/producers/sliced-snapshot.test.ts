@@ -2,7 +2,7 @@ import t from 'tap'
 import { BatchView } from '../../../../protocol/records/batch.ts'
 import { DiskError } from '../../../../src/base/disk.ts'
 import type { ProducerState } from '../../../../src/log/state/producers/producer-state.ts'
-import { batch, LogWorld, NOW_MS } from '../../world.ts'
+import { batch, LogWorld } from '../../world.ts'
 
 const IDS = 1002
 const sent = (producerId: number, baseSequence = 0) => batch({ producerId, producerEpoch: 0, baseSequence })
@@ -16,7 +16,7 @@ function restoredAfter(change: (w: LogWorld) => void): ProducerState {
   steps.next()
   change(w)
   Array.from(steps)
-  producers.loadSnapshot(0, w.log.logEndOffset, NOW_MS)
+  producers.loadSnapshot(0, w.log.logEndOffset)
   return producers
 }
 
