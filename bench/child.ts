@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { formatOnce } from '../test/node/first-start.ts'
 
 /**
  * The functions in this file start the child processes of a measurement. The broker, the load generator and the
@@ -85,6 +86,7 @@ export async function withBroker<T>(
   binary?: string,
 ): Promise<T> {
   const dataDir = mkdtempSync(join(tmpdir(), 'odradek-bench-'))
+  if (args.includes('production')) formatOnce(dataDir)
   const broker = await startBroker(dataDir, args, binary)
   try {
     return await work(broker, dataDir)

@@ -80,7 +80,7 @@ const diagnose = (bootstrap) =>
 
 async function ownBroker(config, scramUsers) {
   const dataDir = mkdtempSync(join(tmpdir(), 'odradek-compat-'))
-  if (scramUsers.length > 0) format(dataDir, scramUsers)
+  if (scramUsers.length > 0 || process.env.PROFILE === 'production') format(dataDir, scramUsers)
   let log = []
   let running = await launch(0)
   const port = running.bootstrap.slice(running.bootstrap.lastIndexOf(':') + 1)

@@ -3,9 +3,11 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { HostPort } from '../../src/base/network.ts'
+import { readNodeConfig } from '../../src/node/config/config-files.ts'
 import { factorsFor } from '../../src/node/config/internal-replicas.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { Program, ready, run } from '../node/broker-process.ts'
+import { maybeFormat } from '../node/first-start.ts'
 import { reservePort } from '../ports.ts'
 import { expect, Violation } from './content.ts'
 import { type Access, propertiesText } from './secured.ts'
@@ -26,13 +28,15 @@ export type Role = 'broker' | 'controller'
  * server.properties file.
  */
 export interface NodeProgram {
-  /** Formats the log directories; called before the first start. */
+  /** Formats the log directories; called before the first start. By default only a sole voter is formatted. */
   format?(file: string): Promise<void>
   /** Exit code after a clean stop by SIGTERM. Default 0. */
   readonly stopCode?: number
   start(file: string, prefix: readonly string[]): Program
   ready(program: Program): Promise<unknown>
 }
+
+const formatSoleVoter = (file: string): void => maybeFormat(readNodeConfig(file))
 
 export const ODRADEK: NodeProgram = {
   start: (file, prefix) => new Program({ args: ['start', '--config', file], prefix }),
@@ -150,7 +154,7 @@ export class SoakNode {
 
   /** Resolves when the node is ready. */
   async start(runner: NodeProgram = this.#runner): Promise<void> {
-    if (!this.#isFormatted) await runner.format?.(this.file)
+    if (!this.#isFormatted) await (runner.format ?? formatSoleVoter)(this.file)
     this.#isFormatted = true
     this.#earlierLog = this.log
     this.#stopCode = runner.stopCode ?? 0

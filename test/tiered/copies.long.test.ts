@@ -6,6 +6,7 @@ import type { TestControls } from '../../src/tools/controls/controls.ts'
 import { runCommand, wordsOf } from '../entry/cli/command.ts'
 import { livePaths } from '../live-paths.ts'
 import { Program, ready, startBrokerProcess } from '../node/broker-process.ts'
+import { formatOnce } from '../node/first-start.ts'
 import { freePortRow } from '../ports.ts'
 import { QUICK_TIERING } from '../soak/tiering.ts'
 import { temporaryDir } from '../temporary-dir.ts'
@@ -136,6 +137,7 @@ t.test('startCluster, --brokers and --processes restore a topic, and an empty br
     'controller.listener.names': 'CONTROLLER',
     listeners: `PLAINTEXT://127.0.0.1:0,CONTROLLER://${controller}`,
   }
+  formatOnce(path('processes/node-1'))
   for (const [flag, more] of Object.entries({ '--brokers': ['--port', '0'], '--processes': flagsOf(quorum) })) {
     const args = ['start', ...store, '-d', path(flag.slice(2)), flag, '2', ...more, '--restore']
     const { program, bootstrap } = await ready(new Program({ args }))

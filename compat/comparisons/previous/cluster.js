@@ -5,13 +5,14 @@ import { setTimeout as pass } from 'node:timers/promises'
 import { cpuSeconds } from '../../../dist/bench/child.js'
 import { newCa } from '../../../dist/src/entry/library/local-security.js'
 import { makeCertificate } from '../../../dist/src/security/tls/local-ca.js'
-import { Program, ready } from '../../../dist/test/node/broker-process.js'
+import { Program, ready, run } from '../../../dist/test/node/broker-process.js'
 import { freePortRow, releasePorts } from '../../../dist/test/ports.js'
 import { Container } from '../../../dist/test/soak/small/container.js'
 import { Link } from '../../lib/link.js'
 
 export const PASSWORD = 'secret'
 const HOST = '127.0.0.1'
+const FORMAT = ['storage', 'format', '--cluster-id=cHJldmlvdXMtcmVsZWFzZQ', '--no-initial-controllers']
 /** Each has a port for each broker. */
 const USES = ['clients', 'proxy', 'inner', 'controller', 'registry', 'console', 'metrics', 'controls']
 
@@ -35,7 +36,7 @@ export class Cluster {
 
   /** If the other voters are late, `meanwhile` gets an address of the first one that needs no login. */
   async start(meanwhile) {
-    const { layout, memory, path, event, start } = this.#case
+    const { layout, memory, path, work, event, start } = this.#case
     this.firstPort = await freePortRow(USES.length * this.brokers)
     const each = (length, make) => Promise.all(Array.from({ length }, (_, at) => make(at)))
     if (path.hasProxies)
@@ -51,6 +52,8 @@ export class Cluster {
     this.console = `http://${this.#address('console', 0)}`
     this.controls = `http://${this.#address('controls', 0)}`
     this.metrics = `http://${this.#address('metrics', 0)}`
+    if (this.brokers === 1 && { ...work.config, ...event.config }['odradek.profile'] === 'production')
+      await run([...FORMAT, '--data-dir', join(this.dir, 'data-0')], { command: this.command })
     await Promise.all([
       each(layout.processes, (at) => pass(at > 0 ? start.lateMs : 0).then(() => this.#launch(at))),
       start.lateMs && meanwhile(this.#address('inner', 0)),

@@ -5,13 +5,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { LIBRARIES, OLD_VERSIONS, READERS } from '../../../dist/bench/waits/readers.js'
 import { withStage } from '../../../dist/bench/waits/stage.js'
-import { Program } from '../../../dist/test/node/broker-process.js'
+import { run as odradek, Program } from '../../../dist/test/node/broker-process.js'
 import { freePorts } from '../../comparisons/apache/node.js'
 import { SlowProxy } from '../../comparisons/profiles/proxy.js'
 import { run, scenario } from '../../lib/runner.js'
 
 const dataDir = mkdtempSync(join(tmpdir(), 'odradek-waits-'))
 process.once('exit', () => rmSync(dataDir, { recursive: true, force: true }))
+await odradek(['storage', 'format', '--cluster-id=d2FpdHMtb2YtY29tcGF0LQ', '--data-dir', dataDir])
 
 const ALL = Object.keys(LIBRARIES)
 /** At its defaults, @platformatic/kafka gives up a join before the session of a dead member has ended. */

@@ -105,9 +105,11 @@ test('three nodes keep their records when the leader is killed, and a dump of th
 
 test('--processes starts the executable again for each node', async (t) => {
   const controller = `127.0.0.1:${await freePortRow(1)}`
+  const dir = directory()
+  await run(['storage', 'format', '--cluster-id=ZXhlY3V0YWJsZS1ub2RlLQ', `--data-dir=${dir}/node-1`])
   const { bootstrap, nodes } = await start(t, [
     '--processes=2',
-    `--data-dir=${directory()}`,
+    `--data-dir=${dir}`,
     `--set=controller.quorum.voters=1@${controller}`,
     '--set=controller.listener.names=CONTROLLER',
     `--set=listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://${controller}`,

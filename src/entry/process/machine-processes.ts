@@ -11,7 +11,7 @@ import { attend } from './narrator/attend.ts'
 import { announce, type ProcessOptions, runNode, serveHealthCheck } from './process.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
 import { nodeAddresses, reportReady } from './ready-line.ts'
-import { refuseTestSetUp } from './start-guards.ts'
+import { refuseNewCluster, refuseTestSetUp } from './start-guards.ts'
 import { isWholeCluster, loadWhileServing, warnOfOtherTopics } from './start-topics.ts'
 
 const loggerOf = ({ logLevel, logFormat, config }: NodeSetup) =>
@@ -28,6 +28,7 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
   const completed = withContainerDefaults(inProduction, false)
   const { first, others, unused } = machineNodes(completed, count)
   refuseTestSetUp(completed)
+  refuseNewCluster(options, first)
   const { clientDir, backup, formats } = options
   const logger = loggerOf(first)
   for (const warning of first.config.warnings) logger.warn(warning)

@@ -30,7 +30,7 @@ import { halt, NO_ROOM } from './halt.ts'
 import { attend } from './narrator/attend.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
 import { type NodeAddresses, nodeAddresses, reportReady } from './ready-line.ts'
-import { refuseTestSetUp } from './start-guards.ts'
+import { refuseNewCluster, refuseTestSetUp } from './start-guards.ts'
 import { isWholeCluster, loadWhileServing, refuseRemoteSeeds, warnOfOtherTopics } from './start-topics.ts'
 
 export interface ProcessOptions extends StartOptions, Pick<InitialData, 'backup' | 'formats'> {
@@ -76,6 +76,7 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   const { backup, formats, owned } = options
   const setup = { ...plain, backup, formats, loadsWhileServing: hasOthers, hasAllCores: !owned }
   refuseRemoteSeeds(setup)
+  refuseNewCluster(options, setup)
   const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
   for (const warning of setup.config.warnings) logger.warn(warning)
   const { node, openConsole } = await runNode(

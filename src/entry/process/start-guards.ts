@@ -1,7 +1,10 @@
+import { createSystem } from '../../base/system/create-system.ts'
 import { ConfigError, resolveConfig } from '../../node/config/config.ts'
-import type { StartOptions } from '../../node/config/options.ts'
+import type { NodeSetup, StartOptions } from '../../node/config/options.ts'
 import { PROFILE_KEY } from '../../node/config/profiles.ts'
 import { securedListeners } from '../../node/config/restrictions.ts'
+import { refuseUnformatted } from '../../node/storage/first-start.ts'
+import { imageVolume } from '../docker/container/environment.ts'
 
 /** Refuses what only a test may ask for. A program that owns the node is one. */
 export function refuseTestSetUp(options: StartOptions & { readonly owned?: boolean }): void {
@@ -21,4 +24,9 @@ export function refuseTestSetUp(options: StartOptions & { readonly owned?: boole
       'The test controls ignore logins and ACLs, so every program on this machine could read and change all topics: ' +
         'set odradek.controls.token, or leave the controls off.',
     )
+}
+
+/** A program that owns the node has chosen its directory, and the image formats by itself, as Apache's image does. */
+export function refuseNewCluster({ owned }: { readonly owned?: boolean }, setup: NodeSetup): void {
+  if (!owned && imageVolume() === undefined) refuseUnformatted(createSystem(), setup)
 }

@@ -4,6 +4,7 @@ import { Kafka, logLevel } from 'kafkajs'
 import t from 'tap'
 import { livePaths } from '../../live-paths.ts'
 import { Program, ready, run } from '../../node/broker-process.ts'
+import { maybeFormat } from '../../node/first-start.ts'
 import { withoutSignals } from '../../platform.ts'
 import { freePortRow } from '../../ports.ts'
 import { start } from '../../tools/controls/setup.ts'
@@ -33,6 +34,14 @@ const LAYOUTS = {
   '--brokers 3': ['--port', '0', '--brokers', '3'],
   '--processes 3': ['--processes', '3', ...Object.entries(SETTINGS).flatMap((setting) => ['-c', setting.join('=')])],
 }
+
+/** Returns the arguments of a start on a new directory. A sole voter in production needs a format first. */
+function firstStart(dir: string, flags: string[]): string[] {
+  const settings = flags.flatMap((flag, at) => (flags[at - 1] === '-c' ? [flag.split('=')] : []))
+  maybeFormat({ dataDir: flags.includes('--processes') ? `${dir}/node-1` : dir, flags: Object.fromEntries(settings) })
+  return ['start', '-d', dir, ...flags]
+}
+
 const OFFSETS = Array.from({ length: 100 }, (_, i) => 10 * (i + 1))
 const GROUPS = ['a', 'b', 'c', 'd', 'e', 'f']
 
@@ -49,7 +58,7 @@ for (const [layout, flags] of Object.entries(LAYOUTS)) {
     `if the process is killed while --load imports a dump of topics, the next start with --load imports the whole dump (cluster layout: ${layout})`,
     async (t) => {
       const data = path(layout.replaceAll(/\W/g, ''))
-      const args = ['start', '-d', data, ...flags]
+      const args = firstStart(data, flags)
       const hasFile = (end: string) => existsSync(data) && livePaths(data).some((file) => file.endsWith(end))
       const killed = new Program({ args: [...args, '--load', load] })
       await until(() => hasFile('00000000000000000010.log'))
@@ -106,7 +115,7 @@ for (const [layout, commandsOn] of Object.entries(COMMANDS)) {
     const port = await freePortRow(6)
     const [flags, ...others] = commandsOn(port)
     const launch = (own: string[], at: number) => {
-      const program = new Program({ args: ['start', '-d', path(`held ${layout} ${at}`), ...own] })
+      const program = new Program({ args: firstStart(path(`held ${layout} ${at}`), own) })
       t.teardown(() => program.kill())
       return program
     }

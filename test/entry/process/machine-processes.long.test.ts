@@ -7,6 +7,7 @@ import { machineNodes } from '../../../src/node/config/machine-nodes.ts'
 import type { Cluster, Found } from '../../../src/tools/console/answers.ts'
 import { Wire } from '../../api/harness.ts'
 import { Program, ready, run } from '../../node/broker-process.ts'
+import { formatOnce } from '../../node/first-start.ts'
 import { freePortRow } from '../../ports.ts'
 import { routesAt } from '../../tools/console/routes.ts'
 
@@ -19,13 +20,18 @@ const SETTINGS = {
 }
 const FLAGS = Object.entries(SETTINGS).flatMap(([key, value]) => ['-c', `${key}=${value}`])
 
+function formatted(dir: string): string {
+  formatOnce(join(dir, 'node-1'))
+  return dir
+}
+
 const start = (dir: string) =>
   ready(new Program({ args: ['start', '-d', dir, ...FLAGS, '--processes', '3', '--topic', 'spread:3'] }))
 
 t.test(
   'if one broker that was started with "start --processes" is killed, all brokers stop, and they still have their records after a restart',
   async (t) => {
-    const dir = t.testdir()
+    const dir = formatted(t.testdir())
     const first = await start(dir)
     const wire = await Wire.open(first.port)
     const { brokers, topics } = await wire.send(API_KEY.METADATA, 9, { topics: [{ name: 'spread' }] })
@@ -59,7 +65,18 @@ t.test(
 )
 
 t.test('with --console, the first process serves one console for all nodes', async (t) => {
-  const args = ['start', '-d', t.testdir(), ...FLAGS, '--processes', '2', '--topic', 'spread:2', '--console', '0']
+  const args = [
+    'start',
+    '-d',
+    formatted(t.testdir()),
+    ...FLAGS,
+    '--processes',
+    '2',
+    '--topic',
+    'spread:2',
+    '--console',
+    '0',
+  ]
   const { program } = await ready(new Program({ args }))
   const urls = program.stdout.match(/(?<=^console: )\S+/gm)!
   t.equal(urls.length, 1)
@@ -76,7 +93,7 @@ t.test('with --console, the first process serves one console for all nodes', asy
 })
 
 t.test('if a child process cannot start, all processes exit', async (t) => {
-  const dir = t.testdir({ 'node-1001': 'not a directory' })
+  const dir = formatted(t.testdir({ 'node-1001': 'not a directory' }))
   t.match(await run(['start', '-d', dir, ...FLAGS, '--processes', '2']), {
     code: 1,
     stdout: /^$/,

@@ -1,11 +1,12 @@
 import { setTimeout } from 'node:timers/promises'
 import t from 'tap'
 import { startBrokerProcess } from '../../node/broker-process.ts'
+import { inProduction } from '../../node/first-start.ts'
 
 const skip = process.platform === 'win32' && 'Windows has no SIGSTOP'
 
 t.test('in production, a process that was suspended logs the pause', { skip }, async (t) => {
-  const { program } = await startBrokerProcess({ args: ['--profile', 'production', '--data-dir', t.testdir()] })
+  const { program } = await startBrokerProcess({ args: inProduction(t.testdir()) })
   program.signal('SIGSTOP')
   await setTimeout(2000)
   program.signal('SIGCONT')

@@ -6,6 +6,7 @@ import tls from 'node:tls'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { startBrokerProcess } from '../../node/broker-process.ts'
+import { inProduction } from '../../node/first-start.ts'
 import { Checks, type Outcome, say } from '../outcome.ts'
 import { sleep } from '../waiting.ts'
 import { exchange, frameOf } from './requests.ts'
@@ -38,12 +39,9 @@ export async function stalledReaders(count: number): Promise<Outcome> {
       '--tls',
       '--client-dir',
       dir,
-      '--data-dir',
-      join(dir, 'data'),
+      ...inProduction(join(dir, 'data')),
       '--topic',
       'large',
-      '--profile',
-      'production',
     ],
   })
   const anonymousMiB = () =>

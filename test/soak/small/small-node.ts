@@ -7,6 +7,7 @@ import { buildBatch } from '../../../protocol/records/build.ts'
 import { createSystem } from '../../../src/base/system/create-system.ts'
 import { Peer } from '../../../src/net/peer.ts'
 import { type Program, startBrokerProcess } from '../../node/broker-process.ts'
+import { formatOnce } from '../../node/first-start.ts'
 import { expect } from '../content.ts'
 import { Checks, type Outcome, say } from '../outcome.ts'
 import type { Container } from './container.ts'
@@ -30,7 +31,9 @@ export class SmallNode {
   }
 
   async start(): Promise<void> {
-    const args = ['--data-dir', join(this.dir, 'data'), ...this.args]
+    const dataDir = join(this.dir, 'data')
+    if (this.args.includes('production')) formatOnce(dataDir)
+    const args = ['--data-dir', dataDir, ...this.args]
     const { program, port } = await startBrokerProcess({ args, env: this.env, prefix: this.container.prefix })
     this.program = program
     this.bootstrap = `127.0.0.1:${port}`

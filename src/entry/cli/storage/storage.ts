@@ -4,6 +4,7 @@ import { createSystem } from '../../../base/system/create-system.ts'
 import { type BrokerConfig, resolveConfig } from '../../../node/config/config.ts'
 import { readNodeConfig } from '../../../node/config/config-files.ts'
 import { machineNodes } from '../../../node/config/machine-nodes.ts'
+import { namesOtherControllers } from '../../../node/config/topology.ts'
 import { acceptStorageLoss } from '../../../node/storage/accept-storage-loss.ts'
 import { refuseShared } from '../../../node/storage/data-dirs.ts'
 import {
@@ -145,7 +146,8 @@ function format(options: ArgumentsOf<typeof formatOptions>): void {
   const formatted = formatStorage(system, {
     config,
     clusterId: options.clusterId,
-    firstVoters: firstVoters(options),
+    // A controller that knows no other one makes itself the voter at its first start.
+    firstVoters: firstVoters(options) ?? (namesOtherControllers(config) ? undefined : { kind: 'none' }),
     scramUsers: options.addScram,
     ignoreFormatted: options.ignoreFormatted,
   })
@@ -176,6 +178,7 @@ export function firstVoters({
 /**
  * Defines `odradek storage format|info|random-uuid`, the equivalent of kafka-storage. `odradek start` normally formats
  * the log directories itself. Manual formatting is needed to:
+ * - begin a production cluster that has a single voter
  * - set up several controllers with controller.quorum.bootstrap.servers
  * - add an empty log directory to a node that already has data
  */

@@ -43,7 +43,8 @@ t.test(
   async (t) => {
     const { file, dir } = configFile(t)
     t.match(await storage('info', '-c', file), { code: 0, stdout: `${dir}: not formatted\n` })
-    t.match(await format(file), { code: 1, stderr: /--standalone, --initial-controllers or --no-initial-controllers/ })
+    const ofSeveral = configFile(t, { 'controller.quorum.bootstrap.servers': 'a:9093,b:9093' }).file
+    t.match(await format(ofSeveral), { code: 1, stderr: /--standalone, --initial-controllers or --no-initial-contr/ })
     t.match(await format(file, '--standalone'), { code: 0, stdout: `Formatted ${dir}.\n`, stderr: '' })
     t.same(readdirSync(dir).sort(), ['__cluster_metadata-0', 'bootstrap.checkpoint', 'meta.properties'])
     const info = await storage('info', '-c', file)
