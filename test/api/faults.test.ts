@@ -281,11 +281,14 @@ t.test('an injected fault with a probability picks requests with a seeded random
     return hits
   }
 
-  t.same(await hitsOf(10, { probability: 0.5, seed: 1 }), [0, 1, 5, 7, 8])
+  t.same(await hitsOf(10, { probability: 0.5, seed: 1 }), [5, 6])
   let firstHits = 0
   for (let i = 0; i < 50; i++) firstHits += (await hitsOf(1, { probability: 0.1 })).length
   t.equal(firstHits, 5, 'without a seed, the first request is hit with the given probability')
-  t.same(await hitsOf(1, { probability: 0.5, seed: 40_000 }), [], 'the seed 40,000 spares the first request')
+  for (const seed of [1, 2, 3, 7, 42]) t.same(await hitsOf(3, { probability: 0.001, seed }), [], `seed ${seed}`)
+  let seededHits = 0
+  for (let seed = 1; seed <= 100; seed++) seededHits += (await hitsOf(1, { probability: 0.5, seed })).length
+  t.ok(seededHits > 35 && seededHits < 65, 'about half of the small seeds hit the first request')
 })
 
 t.test(

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import { OffsetFetchRequest } from '../../../protocol/api/09-offset-fetch.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import type { ErrorCode } from '../../../protocol/errors.ts'
@@ -29,9 +30,12 @@ interface Waiting {
 export const MODULUS = 2_147_483_647
 /**
  * A fault without a seed gets its id times this number, so a run can be repeated. The first random numbers of these seeds
- * are the multiples of 0.618 modulo 1, which spread evenly. That of a small seed is almost 0, and always gives a hit.
+ * are the multiples of 0.618 modulo 1, which spread evenly.
  */
 const SEED_STEP = 1_727_276_829
+
+/** The generator only multiplies, so a small seed would begin with almost 0, and the seeds 1 and 2 would hit alike. */
+const mixed = (seed: number): number => 1 + (hash('sha256', String(seed), 'buffer').readUInt32BE() % (MODULUS - 1))
 
 /**
  * A function that awaits `hit`, with an optional timeout. `hit` resolves once an injected fault has affected as many
@@ -83,7 +87,8 @@ export class ActiveFault implements Fault {
     this.#options = definition.options
     this.#wait = wait
     this.#onEnd = onEnd
-    this.#random = definition.options.seed ?? (definition.id * SEED_STEP) % MODULUS
+    const { seed } = definition.options
+    this.#random = seed === undefined ? (definition.id * SEED_STEP) % MODULUS : mixed(seed)
   }
 
   get isForTopic(): boolean {
