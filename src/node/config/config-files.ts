@@ -3,6 +3,7 @@ import { parseJavaProperties } from '../../../protocol/checkpoint/java-propertie
 import { MissingFile, readUserFile } from '../../base/system/user-file.ts'
 import { decodeTextFile } from '../../base/text-file.ts'
 import { ConfigError } from './config-sources.ts'
+import { isEnvFile, variablesIn } from './env-file.ts'
 import { withoutStrayLines } from './stray-lines.ts'
 
 /**
@@ -10,13 +11,6 @@ import { withoutStrayLines } from './stray-lines.ts'
  * about 0.3 MB.
  */
 const MAX_REFERRED_BYTES = 8 * 1024 * 1024
-
-/**
- * Matches one variable assignment in an `.env` file. A quoted value may span lines. After a value, `#` starts a comment
- * only if a space or tab precedes the `#`.
- */
-const VARIABLE =
-  /^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=[ \t]*(?:"((?:\\[\s\S]|[^"\\])*)"|'([^']*)'|(.*?))(?:[ \t]+#.*|[ \t]*)$/gm
 
 /** Matches a line that is a comment in a properties file, an `.env` file or a JAAS file. */
 const COMMENT = /^[ \t]*([#!]|\/\/)/
@@ -34,7 +28,7 @@ export const readPropertiesFile = (path: string): Record<string, string> => read
 export const readNodeConfig = (path: string): Record<'file' | 'environment', Record<string, string>> =>
   readConfig(path, (text) =>
     isEnvFile(text)
-      ? { file: {}, environment: variablesIn(text) }
+      ? { file: {}, environment: variablesIn(text, process.env) }
       : { file: withoutStrayLines(propertiesIn(text), text), environment: {} },
   )
 
@@ -67,16 +61,3 @@ function readConfig<T>(path: string, parse: (text: string) => T): T {
 }
 
 const propertiesIn = (text: string): Record<string, string> => Object.fromEntries(parseJavaProperties(text))
-
-/** Returns whether the text is an `.env` file: it sets a KAFKA_ variable, and has no key that contains a dot. */
-function isEnvFile(text: string): boolean {
-  const hasKey = /^[ \t]*[\w-]+\.[\w.-]+[ \t]*[=: ]/m.test(text.replace(VARIABLE, ''))
-  return !hasKey && Object.keys(variablesIn(text)).some((name) => name.startsWith('KAFKA_'))
-}
-
-function variablesIn(text: string): Record<string, string> {
-  const lines = [...text.replaceAll('\r\n', '\n').matchAll(VARIABLE)]
-  return Object.fromEntries(
-    lines.map(([, name, double, single, bare]) => [name, double?.replace(/\\(["\\$])/g, '$1') ?? single ?? bare]),
-  )
-}

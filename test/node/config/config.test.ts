@@ -312,6 +312,33 @@ t.test(
   },
 )
 
+t.test('a .env file is read as Compose reads it, and no line of it is dropped', async (t) => {
+  const dir = t.testdir()
+  const read = (...lines: string[]) => {
+    writeFileSync(join(dir, '.env'), lines.join('\n'))
+    return readNodeConfig(join(dir, '.env')).environment
+  }
+  const braced = (text: string) => `\${${text}}`
+  t.same(read('KAFKA_NUM_PARTITIONS: 3'), { KAFKA_NUM_PARTITIONS: '3' })
+  t.same(read('KAFKA_A=a:b', 'KAFKA_B: "x://y:1" # c', 'KAFKA_SCRAM-SHA-256_C:c=d', 'PASSED_ON'), {
+    KAFKA_A: 'a:b',
+    KAFKA_B: 'x://y:1',
+    'KAFKA_SCRAM-SHA-256_C': 'c=d',
+  })
+  for (const [value, expected] of [
+    [`$OWN:${braced('OWN')}`, 'h:h'],
+    [`"${braced('PATH')}"`, process.env.PATH],
+    [braced(`UNSET:-${braced('OWN')}`) + braced('EMPTY:-a') + braced('EMPTY-b') + braced('OWN:+c'), 'hac'],
+    ['"a\\n\\$OWN $$OWN\\\\n"', 'a\n$OWN $OWN\\n'],
+    ["'pa$$word $OWN'", 'pa$$word $OWN'],
+    [braced('file:/a:b'), braced('file:/a:b')],
+  ])
+    t.equal(read('OWN=h', 'EMPTY=', `KAFKA_A=${value}`).KAFKA_A, expected, `${value}`)
+  t.throws(() => read('KAFKA_A=pa$sword'), { message: /KAFKA_A refers to a variable that is not set.*single quotes/ })
+  for (const line of ['KAFKA_B 3', 'KAFKA_B="open', '- KAFKA_B=3'])
+    t.throws(() => read("KAFKA_A='two", "lines'", line), { message: /line 3 is not of the form NAME=value/ })
+})
+
 t.test(
   'a .env file can serve as the config file, and may contain comments, export prefixes, quoted values and multi-line values',
   async (t) => {
