@@ -38,26 +38,23 @@ interface Choice {
 
 /**
  * Chooses the container's default data directory. A user coming from another Kafka image may still mount a volume at
- * that image's data path. That volume is used, unless Odradek's own directory (`own`) already has data.
+ * that image's data path. That volume is used in place of Odradek's own directory (`own`).
  *
- * @throws ConfigError if this container's user may not write to that volume
+ * @throws ConfigError if this container's user may not write to that volume, or if data elsewhere would not be served
  */
 export function defaultDataDir(own: string, files: ContainerFiles): Choice {
   const mounted = OTHER_VOLUMES.filter(([mountPoint]) => files.isMountPoint(mountPoint))
   const filled = mounted.filter(([, dir]) => isInUse(dir, files))
   const volume = filled[0] ?? mounted[0]
   if (volume === undefined) return { dataDir: own, warnings: [] }
-  const passedOver = `the volume at ${volume[0]} is not used, since ${own} already has data. To use the volume, set KAFKA_LOG_DIRS=${volume[1]}`
-  const { dataDir, warnings } = isInUse(own, files)
-    ? { dataDir: own, warnings: filled.length === 0 ? [passedOver] : [] }
-    : inVolume(volume, own, files)
-  for (const dir of new Set(filled.map(([, dir]) => dir)))
-    if (dir !== dataDir)
-      warnings.push(
-        `both ${dataDir} and ${dir} have data, and only that of ${dataDir} is served. ` +
-          'Set KAFKA_LOG_DIRS to the one that you want. An unnamed volume does not outlast docker compose down',
-      )
-  return { dataDir, warnings }
+  const other = [own, ...filled.map(([, dir]) => dir)].find((dir) => dir !== volume[1] && isInUse(dir, files))
+  if (other === undefined) return inVolume(volume, own, files)
+  const state = filled.length > 0 ? 'has other data' : 'has none'
+  throw new ConfigError(
+    `${other} has data, and the volume at ${volume[0]} ${state}. Set KAFKA_LOG_DIRS=${volume[1]} to use that volume, ` +
+      `or KAFKA_LOG_DIRS=${other} to go on there. An unnamed volume does not outlast docker compose down, ` +
+      `so save its data with docker compose cp SERVICE:${other} backup.`,
+  )
 }
 
 function inVolume([mountPoint, dataDir]: Volume, own: string, files: ContainerFiles): Choice {

@@ -60,9 +60,7 @@ const FACTOR_KEYS = ['default.replication.factor', ...Object.keys(factorsFor(1))
 export function refuseSharedZooKeeper(setting: Setting): void {
   const zooKeeper = ignoredZooKeeper(setting)
   if (zooKeeper === undefined) return
-  const key =
-    FACTOR_KEYS.find((factor) => Number(setting(factor)) > 1) ??
-    ['broker.id', 'node.id'].find((id) => /^[2-9]$/.test(setting(id)?.trim() ?? ''))
+  const key = [...FACTOR_KEYS, 'broker.id', 'node.id'].find((name) => Number(setting(name)) > 1)
   if (key !== undefined)
     throw new ConfigError(
       `${key}=${setting(key)} suggests that other brokers share the ZooKeeper at ${zooKeeper}. Odradek does not use it, so each ` +

@@ -109,17 +109,13 @@ t.test('a variable with Bitnami’s prefix KAFKA_CFG_ overrides the KAFKA_ varia
   t.equal(started({ KAFKA_CFG_NUM_PARTITIONS: '3', KAFKA_NUM_PARTITIONS: '2' }).values['num.partitions'], 3)
 })
 
-t.test(
-  'if a volume is mounted at the data path of another Kafka image, the broker uses that volume, unless /var/lib/odradek already has data',
-  async (t) => {
-    const dirs = (situation: Situation, variables = {}) => started(variables, situation).values['log.dirs']
-    t.same(dirs({}), [VOLUME])
-    t.same(dirs({ mounts: ['/var/lib/kafka/data'] }), ['/var/lib/kafka/data'])
-    t.same(dirs({ mounts: ['/bitnami'] }), ['/bitnami/kafka/data'])
-    t.same(dirs({ mounts: ['/bitnami'] }, { KAFKA_LOG_DIRS: '/data' }), ['/data'])
-    t.same(dirs({ mounts: ['/bitnami'], files: { [`${VOLUME}/meta.properties`]: KRAFT_META } }), [VOLUME])
-  },
-)
+t.test('if a volume is mounted at the data path of another Kafka image, the broker uses that volume', async (t) => {
+  const dirs = (situation: Situation, variables = {}) => started(variables, situation).values['log.dirs']
+  t.same(dirs({}), [VOLUME])
+  t.same(dirs({ mounts: ['/var/lib/kafka/data'] }), ['/var/lib/kafka/data'])
+  t.same(dirs({ mounts: ['/bitnami'] }), ['/bitnami/kafka/data'])
+  t.same(dirs({ mounts: ['/bitnami'] }, { KAFKA_LOG_DIRS: '/data' }), ['/data'])
+})
 
 t.test('an empty volume that is not writable stops the start, unless the data is meant to go elsewhere', async (t) => {
   const volume = { mounts: ['/var/lib/kafka/data'], isWritable: false }
@@ -133,6 +129,8 @@ t.test('one of several brokers that share a ZooKeeper is refused, and a lone one
   for (const sign of [
     { KAFKA_BROKER_ID: '2' },
     { KAFKA_CFG_BROKER_ID: '9' },
+    { KAFKA_BROKER_ID: '101' },
+    { KAFKA_NODE_ID: '1001' },
     { KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '2' },
     { KAFKA_DEFAULT_REPLICATION_FACTOR: '3' },
   ]) {
@@ -140,7 +138,7 @@ t.test('one of several brokers that share a ZooKeeper is refused, and a lone one
     t.same(started(sign).warnings, [])
     t.same(started({ KAFKA_ZOOKEEPER_CONNECT: 'localhost:2181', ...sign }).warnings, [])
   }
-  for (const KAFKA_BROKER_ID of ['-1', '0', '1', '29', '1001'])
+  for (const KAFKA_BROKER_ID of ['-1', '0', '1'])
     t.match(started({ ...zooKeeper, KAFKA_BROKER_ID, KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '1' }).warnings, [
       /its own/,
     ])
@@ -155,16 +153,21 @@ t.test('the broker does not start empty beside a volume that has data but is not
   t.throws(() => started({}, { ...volume, isHidden: true }), { message: /may have data/ })
 })
 
-t.test('the broker prefers a volume with data, and names the data that it does not serve', async (t) => {
-  const withData = (...dirs: string[]) => {
+t.test('the broker prefers a volume with data, and never passes over a volume or data unasked', async (t) => {
+  const withData = (dirs: string[], environment = {}) => {
     const files = Object.fromEntries(dirs.map((dir) => [`${dir}/meta.properties`, KRAFT_META]))
-    const { values, warnings = [] } = started({}, { mounts: ['/bitnami', '/tmp/kafka-logs'], files })
+    const { values, warnings = [] } = started(environment, { mounts: ['/bitnami', '/tmp/kafka-logs'], files })
     return [...values['log.dirs']!, ...warnings]
   }
-  t.same(withData('/tmp/kafka-logs'), ['/tmp/kafka-logs'])
-  t.match(withData(VOLUME), [VOLUME, 'the volume at /bitnami is not used'])
-  for (const first of [VOLUME, '/bitnami/kafka/data'])
-    t.match(withData(first, '/tmp/kafka-logs'), [first, `both ${first} and /tmp/kafka-logs have data`])
+  t.same(withData(['/tmp/kafka-logs']), ['/tmp/kafka-logs'])
+  t.throws(() => withData([VOLUME]), {
+    message: new RegExp(`^${VOLUME} has data, and the volume at /bitnami has none.*KAFKA_LOG_DIRS=/bitnami/kafka/data`),
+  })
+  for (const first of [VOLUME, '/bitnami/kafka/data']) {
+    t.throws(() => withData([first, '/tmp/kafka-logs']), { message: /has other data.*KAFKA_LOG_DIRS/ })
+    t.same(withData([first, '/tmp/kafka-logs'], { KAFKA_LOG_DIRS: first }), [first])
+  }
+  t.same(withData([VOLUME], { KAFKA_LOG_DIRS: VOLUME }), [VOLUME])
 })
 
 t.test('a data directory that was written by a ZooKeeper-based cluster is refused', async (t) => {
