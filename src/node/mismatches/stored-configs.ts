@@ -1,4 +1,4 @@
-// Finds the static settings that dynamic configs or existing internal topics overrule.
+// Finds the static settings that dynamic configs or existing topics overrule.
 
 import type { Mismatch } from '../../../protocol/observations.ts'
 import { GROUP_METADATA_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_STATE_TOPIC } from '../../api/internal-topics.ts'
@@ -10,6 +10,7 @@ import { type MetadataImage, RESOURCE, type TopicImage } from '../../metadata/im
 import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
 import { brokerConfig, type ResolvedConfig } from '../config/config.ts'
 import type { LiveConfig } from '../config/live-config.ts'
+import { PROFILE_KEY } from '../config/profiles.ts'
 
 /** The topics that a cluster creates for itself, with the prefix of the keys that apply when it does so. */
 const OWN_TOPICS: Readonly<Record<string, string>> = {
@@ -19,6 +20,7 @@ const OWN_TOPICS: Readonly<Record<string, string>> = {
   [REMOTE_METADATA_TOPIC]: 'remote.log.metadata.topic',
   _schemas: '',
 }
+const MAX_NAMED = 20
 const USUAL = { replicas: 3, minIsr: 2 }
 
 export function overruledByDynamic(
@@ -58,7 +60,40 @@ export function overruledByDynamic(
 const factorOf = ({ partitions }: TopicImage): number =>
   [...partitions.values()].reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity)
 
-export const overruledByTopics = (config: ResolvedConfig, image: MetadataImage): Mismatch[] =>
+export const overruledByTopics = (config: ResolvedConfig, image: MetadataImage): Mismatch[] => [
+  ...ofOwnTopics(config, image),
+  ...unreplicatedTopics(config, image),
+]
+
+/** In development, `--brokers` sets the default, and a test may well ask for a topic that dies with its broker. */
+const defaultReplicas = ({ values }: ResolvedConfig, { cluster }: MetadataImage): number =>
+  values[PROFILE_KEY] === 'production' ? Math.min(values['default.replication.factor'], cluster.brokers.size) : 1
+
+function unreplicatedTopics(config: ResolvedConfig, image: MetadataImage): Mismatch[] {
+  const wanted = defaultReplicas(config, image)
+  if (wanted < 2) return []
+  const topics = [...image.topics.byId.values()].filter(
+    (one) => !Object.hasOwn(OWN_TOPICS, one.name) && factorOf(one) === 1,
+  )
+  if (topics.length === 0) return []
+  const named = topics
+    .map(({ name }) => name)
+    .sort()
+    .slice(0, MAX_NAMED)
+  const more = topics.length > named.length ? ` and ${topics.length - named.length} more` : ''
+  const subject = topics.length === 1 ? `The topic ${named[0]} has` : `The topics ${named.join(', ')}${more} have`
+  return [
+    {
+      kind: 'too-few-replicas',
+      isUnsafe: true,
+      summary: `${subject} 1 replica, and would get ${wanted} today.`,
+      advice: 'The loss of one disk loses records. Add replicas:',
+      command: ['topics', 'alter', ...named, '--replication-factor', String(wanted)],
+    },
+  ]
+}
+
+const ofOwnTopics = (config: ResolvedConfig, image: MetadataImage): Mismatch[] =>
   Object.entries(OWN_TOPICS).flatMap(([name, prefix]) => {
     const topic = image.topics.byName.get(name)
     if (topic === undefined) return []
@@ -67,12 +102,20 @@ export const overruledByTopics = (config: ResolvedConfig, image: MetadataImage):
       const text = config.given.get(key) ?? config.ofRemoteMetadata[key]
       return { key, value: text === undefined ? undefined : Number(text) }
     }
-    return [...tooFewReplicas(topic, setting, image), ...otherSettings(topic, setting, image)]
+    return [
+      ...tooFewReplicas(topic, setting, image, defaultReplicas(config, image)),
+      ...otherSettings(topic, setting, image),
+    ]
   })
 
 type Setting = (suffix: string) => { readonly key: string; readonly value: number | undefined }
 
-function tooFewReplicas(topic: TopicImage, setting: Setting, { cluster, topics }: MetadataImage): Mismatch[] {
+function tooFewReplicas(
+  topic: TopicImage,
+  setting: Setting,
+  { cluster, topics }: MetadataImage,
+  ofNewTopics: number,
+): Mismatch[] {
   const factor = factorOf(topic)
   const wanted = Math.min(setting('replication.factor').value ?? USUAL.replicas, cluster.brokers.size)
   if (factor >= wanted) return []
@@ -81,7 +124,7 @@ function tooFewReplicas(topic: TopicImage, setting: Setting, { cluster, topics }
   return [
     {
       kind: 'too-few-replicas',
-      isUnsafe: factor === 1 && [...topics.byId.values()].some(isReplicated),
+      isUnsafe: factor === 1 && (ofNewTopics > 1 || [...topics.byId.values()].some(isReplicated)),
       summary: `The internal topic ${topic.name} has ${count(factor, 'replica')}, and would get ${wanted} today.`,
       advice: 'Its clients can stop when one broker does. Add replicas:',
       command: ['topics', 'alter', topic.name, '--replication-factor', String(wanted)],

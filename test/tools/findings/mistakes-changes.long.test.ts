@@ -110,6 +110,18 @@ t.test('a cluster that has grown with the safety of one node is named', async (t
   ])
 })
 
+for (const profile of ['production', 'development'])
+  t.test(`topics from before the cluster has grown are named only in production: ${profile}`, async (t) => {
+    const c = await scenario(t, { brokers: 1, config: { 'odradek.profile': profile }, topics: {} })
+    for (const name of ['old', 'older']) await c.createTopic(name, { replicationFactor: 1 })
+    await addTwo(c, () => ({}))
+    t.same((await doctor(c)).findings, [], 'one replica is what the settings ask for')
+    await restart(c, 2, { 'default.replication.factor': '3' })
+    await c.createTopic('new', { replicationFactor: 3 })
+    const finding = /topics old, older have 1 replica.*topics alter old older --replication-factor 3/
+    t.match((await doctor(c)).findings, profile === 'production' ? [finding] : [])
+  })
+
 t.test('any other overruled setting is a note', async (t) => {
   const c = await scenario(t, {
     brokers: 1,
