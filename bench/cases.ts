@@ -6,9 +6,9 @@ import { readdirSync } from 'node:fs'
  */
 export async function loadCases<Case>(folder: URL, wanted: readonly string[]): Promise<[string, Case][]> {
   const all: { file: string; name: string; value: Case }[] = []
-  for (const entry of readdirSync(folder).filter((name) => name.endsWith('.js'))) {
+  for (const entry of readdirSync(folder).filter((name) => name.endsWith('.ts'))) {
     const { cases = {} }: { cases?: Record<string, Case> } = await import(new URL(entry, folder).href)
-    for (const [name, value] of Object.entries(cases)) all.push({ file: entry.slice(0, -'.js'.length), name, value })
+    for (const [name, value] of Object.entries(cases)) all.push({ file: entry.slice(0, -'.ts'.length), name, value })
   }
   const unknown = wanted.find((word) => !all.some(({ file, name }) => word === file || word === name))
   if (unknown !== undefined) {

@@ -5,7 +5,7 @@ import { BINARY } from './child.ts'
 
 const RECORDS = 1_000_000
 const LIMIT_MEGABYTES = 256
-const APPLICATION = fileURLToPath(new URL('chaos-application.js', import.meta.url))
+const APPLICATION = fileURLToPath(new URL('chaos-application.ts', import.meta.url))
 /** A process that imports this module prints its peak resident memory, in KiB, on exit. */
 const REPORT_PEAK = `data:text/javascript,process.on('exit',()=>console.error('peak',process.resourceUsage().maxRSS))`
 

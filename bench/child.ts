@@ -10,7 +10,7 @@ import { formatOnce } from '../test/node/first-start.ts'
  * consumer each run in a separate process, so that the CPU time of each can be measured.
  */
 
-export const BINARY = fileURLToPath(new URL('../../bin/odradek.js', import.meta.url))
+export const BINARY = fileURLToPath(new URL('../bin/odradek.js', import.meta.url))
 const START_DEADLINE_MS = 120_000
 
 export interface Target {
@@ -98,7 +98,7 @@ export async function withBroker<T>(
 
 /** Starts a baseline server (raw.ts), which answers requests without parsing them. */
 export function startRaw(kind: 'sink' | 'pump' | 'echo', options: object): Promise<Target> {
-  const child = fork(fileURLToPath(new URL('./raw.js', import.meta.url)), [kind, JSON.stringify(options)])
+  const child = fork(fileURLToPath(new URL('./raw.ts', import.meta.url)), [kind, JSON.stringify(options)])
   return new Promise((resolve, reject) => {
     child.once('error', reject)
     child.once('exit', (code) => reject(new Error(`the raw server ${kind} exited with ${code}`)))
@@ -131,7 +131,7 @@ export function startPart<Answer>(name: 'load' | 'reader', options: object): Par
 }
 
 function forkPart(name: string, options: object): ChildProcess {
-  const child = fork(fileURLToPath(new URL(`./${name}.js`, import.meta.url)))
+  const child = fork(fileURLToPath(new URL(`./${name}.ts`, import.meta.url)))
   // The options are sent as a message, since they may contain a request of 1 MiB, which is too large for an argument.
   child.send(options)
   return child

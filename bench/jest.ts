@@ -12,7 +12,7 @@ const HERE = fileURLToPath(new URL('.', import.meta.url))
 
 /** The time includes loading Odradek, but not loading Jest or kafkajs. */
 const TEST = `
-  import { timeOfTest } from './small-scenario.js'
+  import { timeOfTest } from './small-scenario.ts'
   test('a small test', async () => {
     const ms = await timeOfTest(async () => {
       const { bootstrapServers, stop } = await require('odradek').startBroker()
@@ -30,7 +30,7 @@ const manifestIn = (folder: string) => JSON.parse(readFileSync(join(folder, 'pac
 export async function withJest<T>(use: (projectWith: (binary: string) => TimedTest) => Promise<T>): Promise<T> {
   const home = mkdtempSync(join(tmpdir(), 'odradek-jest-'))
   try {
-    const { jest, kafkajs } = manifestIn(join(HERE, '../../compat/packages/runners')).dependencies
+    const { jest, kafkajs } = manifestIn(join(HERE, '../compat/packages/runners')).dependencies
     writeFileSync(join(home, 'package.json'), JSON.stringify({ dependencies: { jest, kafkajs } }))
     run('npm', ['install', '--ignore-scripts', '--prefer-offline', '--no-audit', '--loglevel=error'], home)
     return await use((binary) => createProject(home, join(binary, '../..')))

@@ -13,7 +13,7 @@ import { batchOf, produceRequest, sendOnce } from './workload.ts'
 const IDLE_MS = 1500
 const REQUEST = produceRequest('bench', 1, batchOf(100, 80))
 const TOPIC_ARGS = ['--topic', 'bench:1']
-const SMALL_TEST = fileURLToPath(new URL('compare/small-test.js', import.meta.url))
+const SMALL_TEST = fileURLToPath(new URL('compare/small-test.ts', import.meta.url))
 /** Prints how long a cluster takes to start in a process that has started three before. */
 const WARM_CLUSTER = `(async () => {
   const { startCluster } = require(process.argv[1])

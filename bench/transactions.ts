@@ -8,7 +8,7 @@ import { median, round } from './numbers.ts'
 
 const TRANSACTIONS = 300
 const RECORDS = 30
-const SOURCE = fileURLToPath(new URL('../../bench/Transactions.java', import.meta.url))
+const SOURCE = fileURLToPath(new URL('Transactions.java', import.meta.url))
 
 /** Measures small transactions of Apache Kafka's Java client, alternately on Odradek and on Apache Kafka. */
 export function transactions({ rounds }: Settings): Promise<object> {

@@ -1,7 +1,7 @@
 // Connects the bundles that scripts/split-program.js makes.
 
 /**
- * Returns `link(bundle, index)`, which returns the exports of a module, and runs its bundle at the first use. The bundles
+ * Returns `link(bundle, path)`, which returns the exports of a module, and runs its bundle at the first use. The bundles
  * do not `require` each other: after `jest.resetModules()`, a late feature would get a second copy of the broker.
  * @param load returns the function that a bundle exports
  */
@@ -13,9 +13,9 @@ function linker(load) {
     if (layout !== firstLayout)
       throw new Error('the files of Odradek have changed since it was loaded: restart the process')
   }
-  function link(bundle, index = 0) {
+  function link(bundle, path) {
     loaders[bundle] ??= load(bundle)(link)
-    return loaders[bundle][index]()
+    return loaders[bundle][path]()
   }
   return link
 }

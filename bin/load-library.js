@@ -8,8 +8,10 @@ const { FOLDER, fileOf, openBundles, storeLater } = require('./load-bundles.js')
 const { findOwnContext } = require('./own-context.js')
 
 const STARTS = ['startBroker', 'startCluster']
-/** The index of src/base/system/real-time.ts in its bundle. The global timers may be fakes. */
-const REAL_TIME = 1
+const LIBRARY = 'src/index.ts'
+const RUNNERS = 'src/entry/runners/runners.ts'
+/** The global timers may be fakes. */
+const REAL_TIME = 'src/base/system/real-time.ts'
 
 const loadLibrary = () => Object.defineProperty(loadWithCache() ?? loadWithRequire(), '__esModule', { value: true })
 
@@ -27,18 +29,18 @@ function loadWithCache() {
 function loadWithRequire() {
   const bundles = { broker: require('../dist/program/broker.cjs'), features: require('../dist/program/features.cjs') }
   const link = linker((name) => bundles[name])
-  return withFixtures(link('broker'), link)
+  return withFixtures(link('broker', LIBRARY), link)
 }
 
-/** Gives the files in dist/runners the fixtures of this copy of the library. They are the first module of their bundle. */
+/** Gives the files in dist/runners the fixtures of this copy of the library. */
 function withFixtures(library, link) {
-  const value = (name, runner) => link('features').fixturesFor(name, library, runner)
+  const value = (name, runner) => link('features', RUNNERS).fixturesFor(name, library, runner)
   return Object.defineProperty(library, Symbol.for('odradek.fixtures'), { value })
 }
 
 /** Returns the library. Each stop stores the caches that are still missing, since test runners may kill their workers. */
 function storingAfterUse({ link, compiled, storeCaches }) {
-  const library = link('broker')
+  const library = link('broker', LIBRARY)
   let store
   const storing = (start) => async (options) => {
     const started = await start(options)

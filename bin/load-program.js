@@ -29,7 +29,8 @@ function loadProgram() {
   if (hasBytecode) process.once('odradek:v8-flags', storeLater(bundles.storeCaches))
   const args = process.argv.slice(2)
   const mayBeClient = !/^(start$|-)/.test(args[0] ?? 'start') && !args.includes('--help')
-  if (!mayBeClient || !bundles.link('client').maybeRun(args)) bundles.link('main')
+  const isClient = mayBeClient && bundles.link('client', 'src/entry/cli/client-main.ts').maybeRun(args)
+  if (!isClient) bundles.link('main', 'src/entry/cli/main.ts')
   return bundles
 }
 

@@ -17,7 +17,7 @@ import { clientBundle, splitProgram } from './split-program.js'
 const shared = {
   bundle: true,
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   format: 'cjs',
   define: { 'import.meta.url': 'bundleUrl' },
   // The `dependencies` are native or WebAssembly packages, which load files of their own. All other packages are bundled.
@@ -34,7 +34,7 @@ const shared = {
 }
 const bundleUrl = "const bundleUrl = require('node:url').pathToFileURL(__filename).href;"
 
-/** Bundles the compiled files, unless the bundles are up to date. */
+/** Bundles the sources, unless the bundles are up to date. */
 export async function bundle() {
   if (!isFresh('dist/index.mjs')) await bundleAll()
   stampVersion()
@@ -46,10 +46,10 @@ async function bundleAll() {
     ...(await splitProgram(bundleUrl)).map(bundlePart),
     bundlePart(clientBundle(bundleUrl)),
     bundlePage(),
-    bundleThread('schema', 'dist/src/node/registry/schema-thread-main.js'),
-    bundleThread('spare', 'dist/src/base/system/spare-thread-main.js'),
-    bundleThread('codec', 'dist/src/node/broker/codec-thread-main.js'),
-    bundleThread('console', 'dist/src/tools/console/thread/main.js'),
+    bundleThread('schema', 'src/node/registry/schema-thread-main.ts'),
+    bundleThread('spare', 'src/base/system/spare-thread-main.ts'),
+    bundleThread('codec', 'src/node/broker/codec-thread-main.ts'),
+    bundleThread('console', 'src/tools/console/thread/main.ts'),
     ...Object.entries(LAZY_PACKAGES).map(([file, names]) => bundlePackages(file, names)),
   ])
   copyLockBinaries('dist/program/packages')

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 
-const FOLDER = 'dist/coverage'
+const FOLDER = '.tap/lines'
 
 /** Returns the variables with which a test process records its coverage. */
 export function beginCoverage() {
@@ -14,7 +14,7 @@ export function beginCoverage() {
 /** Prints the files that have lines which no test has reached, with the c8 that tap installs. */
 export function reportCoverage() {
   const reporters = ['text', 'html', 'json'].map((name) => `--reporter=${name}`)
-  const files = ['--include=dist/src/**', '--include=dist/protocol/**', '--exclude=node_modules/**']
+  const files = ['--include=src/**', '--include=protocol/**', '--exclude=node_modules/**']
   const args = ['node_modules/c8/bin/c8.js', 'report', `--reports-dir=${FOLDER}`, '--merge-async', '--skip-full']
   const { status } = spawnSync(process.execPath, [...args, ...reporters, ...files], { stdio: 'inherit' })
   if (status !== 0) throw new Error('c8 could not report the coverage')

@@ -34,8 +34,8 @@ function copyTypes(file, done = new Set()) {
  */
 function listNames() {
   const require = createRequire(import.meta.url)
-  const { API_TABLE } = require('../dist/protocol/api/index.js')
-  const { NONE: _, ...errors } = require('../dist/protocol/errors.js').ErrorCode
+  const { API_TABLE } = require('../protocol/api/index.ts')
+  const { NONE: _, ...errors } = require('../protocol/errors.ts').ErrorCode
   const names = { ApiName: API_TABLE.map(({ name }) => name), ErrorName: Object.keys(errors) }
   const file = join(EMITTED, 'src/api/faults/names.d.ts')
   const listed = readFileSync(file, 'utf8')

@@ -5,14 +5,14 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { API_TABLE } from '../dist/protocol/api/index.js'
-import { Dispatcher } from '../dist/src/api/dispatch/dispatcher.js'
-import { NodeMemory } from '../dist/src/base/budgets/node-memory.js'
-import { BUDGETS, budgetsOf, maxReplicasOf } from '../dist/src/base/budgets/table.js'
-import { topicConfig } from '../dist/src/log/topic-config.js'
-import { acceptedKeys } from '../dist/src/node/config/accepted-keys.js'
-import { brokerConfig } from '../dist/src/node/config/config.js'
-import { DEVELOPMENT_DEFAULTS } from '../dist/src/node/config/profiles.js'
+import { API_TABLE } from '../protocol/api/index.ts'
+import { Dispatcher } from '../src/api/dispatch/dispatcher.ts'
+import { NodeMemory } from '../src/base/budgets/node-memory.ts'
+import { BUDGETS, budgetsOf, maxReplicasOf } from '../src/base/budgets/table.ts'
+import { topicConfig } from '../src/log/topic-config.ts'
+import { acceptedKeys } from '../src/node/config/accepted-keys.ts'
+import { brokerConfig } from '../src/node/config/config.ts'
+import { DEVELOPMENT_DEFAULTS } from '../src/node/config/profiles.ts'
 import { flagSections } from './flags-page.js'
 import { table } from './markdown.js'
 
@@ -91,7 +91,7 @@ ${keyTable(topicConfig, false)}
 ${keyTable(topicConfig, true)}
 `
 
-const flags = () => `# Flags
+const flags = async () => `# Flags
 
 ${GENERATED}
 
@@ -99,7 +99,7 @@ Each command of \`odradek\` with its arguments and flags, as \`odradek COMMAND -
 explains the commands with examples. A subcommand also takes the flags of its parent. A flag without a value is a switch, which
 \`--no-NAME\` turns off. [Apache Kafka's tools](command-line.md#apache-kafkas-tools) have the options of the originals, and are not listed.
 
-${flagSections()}
+${await flagSections()}
 `
 
 const MIB = 1024 * 1024
@@ -224,7 +224,7 @@ function fail(message) {
 
 const pages = {
   'docs/configuration-reference.md': configurationReference(),
-  'docs/flags.md': flags(),
+  'docs/flags.md': await flags(),
   'docs/memory.md': memoryPage(),
   'docs/served-apis.md': servedApis(),
   [SENT_VERSIONS]: sentVersions(),

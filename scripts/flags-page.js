@@ -1,7 +1,7 @@
 // Describes the commands of `odradek` and their flags, for docs/flags.md.
-import { bootstrapServer } from '../dist/src/entry/cli/common/options.js'
-import { START_OPTIONS, startCommand } from '../dist/src/entry/cli/start.js'
-import { toolCommands } from '../dist/src/entry/cli/tools.js'
+import { bootstrapServer } from '../src/entry/cli/common/options.ts'
+import { START_OPTIONS, startCommand } from '../src/entry/cli/start.ts'
+import { loadCommands } from '../src/entry/cli/tools.ts'
 import { table } from './markdown.js'
 
 /** Stands in for yargs, and notes what a command declares. A method that it lacks fails the generation. */
@@ -124,8 +124,8 @@ function sectionsOf({ command, describe, builder }, parents = []) {
   ].filter(Boolean)
 }
 
-export function flagSections() {
-  const program = new Declarations().command([startCommand, ...toolCommands([])])
+export async function flagSections() {
+  const program = new Declarations().command(await loadCommands([]))
   const names = program.commands.map(({ command }) => listOf(command)[0].split(' ')[0])
   return [
     names.map((name) => `[${name}](#${name})`).join(' · '),

@@ -1,3 +1,3 @@
-import { poisoning } from '../dist/src/base/poison.js'
+import { poisoning } from '../src/base/poison.ts'
 
 poisoning.isOn = true

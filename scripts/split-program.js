@@ -5,15 +5,15 @@ import { relative, sep } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { build } from 'esbuild'
 
-const LIBRARY = 'dist/src/index.js'
-const MAIN = 'dist/src/entry/cli/main.js'
-const CLIENT = 'dist/src/entry/cli/client-main.js'
+const LIBRARY = 'src/index.ts'
+const MAIN = 'src/entry/cli/main.ts'
+const CLIENT = 'src/entry/cli/client-main.ts'
 /** The fixtures for test runners, which only the files of scripts/runner-entries.js load. */
-const RUNNERS = 'dist/src/entry/runners/runners.js'
+const RUNNERS = 'src/entry/runners/runners.ts'
 /** The source loads this module with `import()`, but every broker process needs it. */
-const PROCESS = 'dist/src/entry/process/process.js'
+const PROCESS = 'src/entry/process/process.ts'
 /** Its exports replace the global timers and clocks in all code that can run inside a test, which may fake them. */
-const REAL_TIME = 'dist/src/base/system/real-time.js'
+const REAL_TIME = 'src/base/system/real-time.ts'
 
 /** Returns the imports of each module, without those of packages. */
 async function importGraph() {
@@ -53,13 +53,12 @@ function placement(graph) {
 
 /** Throws if a copy of the module's exports could be incomplete, or could become outdated. */
 function ensureCopyable(path) {
-  const source = path.replace(/^dist\/(.*)\.js$/, '$1.ts')
-  if (/^export (let |\* from)/m.test(readFileSync(source, 'utf8')))
-    throw new Error(`${source} is used by several bundles, so it cannot use "export let" or "export *"`)
+  if (/^export (let |\* from)/m.test(readFileSync(path, 'utf8')))
+    throw new Error(`${path} is used by several bundles, so it cannot use "export let" or "export *"`)
 }
 
 /** Returns the source of a bundle's entry point that runs each module when it is first requested. */
-const lazyEntry = (modules) => `loaders = [${modules.map(({ path }) => `() => require('./${path}')`)}]`
+const lazyEntry = (modules) => `loaders = { ${modules.map(({ path }) => `'${path}': () => require('./${path}')`)} }`
 
 /**
  * Returns the source of a bundle's entry point that runs all modules at once. To defer a module, esbuild wraps it in a
@@ -67,8 +66,10 @@ const lazyEntry = (modules) => `loaders = [${modules.map(({ path }) => `() => re
  */
 function eagerEntry(modules) {
   const imports = modules.map(({ path }, at) => `import * as m${at} from './${path}'\n`)
-  const copies = modules.map(({ names }, at) => `() => ({ ${names.map((name) => `'${name}': m${at}['${name}']`)} })`)
-  return `${imports.join('')}loaders = [${copies}]`
+  const copies = modules.map(
+    ({ path, names }, at) => `'${path}': () => ({ ${names.map((name) => `'${name}': m${at}['${name}']`)} })`,
+  )
+  return `${imports.join('')}loaders = { ${copies} }`
 }
 
 /** Returns an esbuild plugin that replaces these modules of other bundles with copies of their exports. */
@@ -76,14 +77,14 @@ function linking(modules) {
   const byPath = new Map(modules.map((module) => [module.path, module]))
   // REAL_TIME exports names such as 'Date.now'.
   const local = (name) => name.replace('.', '_')
-  const copyOf = ({ bundle, index, names }) => ({
-    contents: `const { ${names.map((name) => `'${name}': ${local(name)}`)} } = link('${bundle}', ${index})
+  const copyOf = ({ bundle, path, names }) => ({
+    contents: `const { ${names.map((name) => `'${name}': ${local(name)}`)} } = link('${bundle}', '${path}')
       export { ${names.map((name) => `${local(name)} as '${name}'`)} }`,
   })
   return {
     name: 'linking',
     setup(build) {
-      build.onLoad({ filter: /[\\/]dist[\\/](src|protocol)[\\/]/ }, ({ path }) => {
+      build.onLoad({ filter: /\.ts$/ }, ({ path }) => {
         const module = byPath.get(relative('.', path).replaceAll(sep, '/'))
         return module && copyOf(module)
       })
@@ -102,16 +103,13 @@ export async function splitProgram(prelude) {
   const crossing = [...graph].flatMap(([importer, imports]) =>
     imports.map(({ path }) => path).filter((path) => bundleOf(path) !== bundleOf(importer)),
   )
-  // The files in bin rely on the order of the first four.
   const shared = [...new Set([LIBRARY, MAIN, REAL_TIME, RUNNERS, ...crossing])]
   for (const path of shared) ensureCopyable(path)
   const exported = await exportsOf(shared)
   const bundles = [...new Set(shared.map(bundleOf))]
   const modulesOf = (bundle) =>
-    shared
-      .filter((path) => bundleOf(path) === bundle)
-      .map((path, index) => ({ path, bundle, index, names: exported.get(path) }))
-  // Modules are linked by their index, which may mean another module after an upgrade.
+    shared.filter((path) => bundleOf(path) === bundle).map((path) => ({ path, bundle, names: exported.get(path) }))
+  // After an upgrade, a bundle that loads late may have other modules and exports.
   const layout = crc32(JSON.stringify(bundles.map(modulesOf)))
   return bundles.map((bundle) => ({
     stdin: { contents: (bundle === 'broker' ? eagerEntry : lazyEntry)(modulesOf(bundle)), resolveDir: '.' },

@@ -24,7 +24,7 @@ tearDownFirst(t)
 
 for (const file of JSON.parse(process.env.TEST_FILES)) {
   const before = process.cpuUsage()
-  const loaded = import(`../dist/${file.replace(/ts$/, 'js')}`).catch(abort)
+  const loaded = import(`../${file}`).catch(abort)
   // tap would end while it has no test to run.
   await t.waitOn(loaded)
   if (!t.idle) await once(t, 'idle')

@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
+import { needs } from './test-needs.js'
 
 /** TEST_NODE names another program that takes Node's arguments, such as Node for Windows under wine. */
 const NODE = process.env.TEST_NODE ?? process.execPath
@@ -19,8 +19,6 @@ const SKIPPED = /^ *ok \d+ - (.*?) # SKIP(?! filter)(.*)/
  */
 const SHORT_RUN_FLAGS = ['--no-turbo-inlining', '--single-threaded-gc']
 const SHARED_FLAGS = [...SHORT_RUN_FLAGS, '--min-semi-space-size=16', '--no-flush-bytecode']
-/** V8's flags change what a function allocates, and which compile cache fits. */
-export const NEEDS_DEFAULT_FLAGS = /node:v8|'\.cache'/
 
 /**
  * Runs test files in one process. Prints failed tests without their passed assertions, and skipped tests. Returns the
@@ -63,16 +61,16 @@ function start(files, { grep, bail, variables }) {
   const env = { ...process.env, ...variables, TAP_TIMEOUT: '0', TEST_FILES: JSON.stringify(files) }
   if (grep !== undefined) env.TAP_GREP = grep
   if (bail) env.TAP_BAIL = '1'
-  // With this variable, each start of Node 20 parses all root certificates. No test reaches another machine.
+  // With this variable, each start of Node parses all root certificates. No test reaches another machine.
   delete env.NODE_EXTRA_CA_CERTS
   // tap names the folders of `t.testdir()` after the arguments, so each process has its own.
-  const args = ['--enable-source-maps', ...flagsOf(files), 'scripts/test-files.js', randomBytes(4).toString('hex')]
+  const args = [...flagsOf(files), 'scripts/test-files.js', randomBytes(4).toString('hex')]
   return spawn(NODE, args, { env, stdio: ['ignore', 'pipe', 'inherit'] })
 }
 
 function flagsOf(files) {
   if (files.length > 1 || !isLong(files[0])) return SHARED_FLAGS
-  return NEEDS_DEFAULT_FLAGS.test(readFileSync(files[0], 'utf8')) ? [] : SHORT_RUN_FLAGS
+  return needs(files[0], 'default flags') ? [] : SHORT_RUN_FLAGS
 }
 
 /** Returns the time limit of each file in seconds; 0 is none. A quick file needs a hundredth of it on an idle machine. */

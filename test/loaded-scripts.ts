@@ -3,14 +3,14 @@ import { promisify } from 'node:util'
 
 /**
  * Starts and stops a broker in a new process, and returns the URLs of the scripts that the process loaded, one per line.
- * @param entry the file in dist/src from which to import `startBroker`
+ * @param entry the file in src from which to import `startBroker`
  * @param work code to run while the broker is up; it can use the variable `broker`
  */
-export async function scriptsLoadedByBroker(entry = 'index.js', work = ''): Promise<string> {
+export async function scriptsLoadedByBroker(entry = 'index.ts', work = ''): Promise<string> {
   // Collect the URLs and print them at the end. Printing each URL as its script loads would fail, because console.log
   // itself loads modules and must not be called again while doing so.
   const script = `import { Session } from 'node:inspector'
-    const broker = await (await import('./dist/src/${entry}')).startBroker()
+    const broker = await (await import('./src/${entry}')).startBroker()
     ${work}
     const urls = []
     const session = new Session()

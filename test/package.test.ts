@@ -1,3 +1,4 @@
+// Needs: bundles
 import { readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { posix, resolve } from 'node:path'

@@ -13,7 +13,7 @@ const isTuned = variant === 'tuned'
 async function start(): Promise<TestBroker> {
   if (kfake !== undefined) return startKfake(kfake)
   const { startBroker }: typeof Odradek = createRequire(import.meta.url)(
-    process.env.ODRADEK_LIBRARY ?? '../../index.cjs',
+    process.env.ODRADEK_LIBRARY ?? '../../dist/index.cjs',
   )
   const { bootstrapServers, stop } = await startBroker()
   return { address: bootstrapServers, stop }

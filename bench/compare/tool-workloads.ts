@@ -96,7 +96,7 @@ export const kafkajsSends: Workload = {
   share: 0.005,
   measure(run) {
     const { contender, topic, files, bytes } = run
-    const program = fileURLToPath(new URL('kafkajs-sends.js', import.meta.url))
+    const program = fileURLToPath(new URL('kafkajs-sends.ts', import.meta.url))
     const args = ['--no-warnings', program, contender.bootstrap.join(), topic, files.lines(recordsOf(run))]
     return rated(contender, bytes, async () => ({ seconds: Number(await outputOf(process.execPath, args)) }))
   },

@@ -45,7 +45,7 @@ export async function cost({ workloads, heapMb }: Settings): Promise<object> {
 
 async function measure(broker: StartedBroker, load: Load): Promise<Result> {
   const workerData = { address: broker.address, pid: broker.pid }
-  const otherClient = new Worker(new URL('./other-client.js', import.meta.url), { workerData })
+  const otherClient = new Worker(new URL('./other-client.ts', import.meta.url), { workerData })
   await once(otherClient, 'message')
   const report = once(otherClient, 'message')
   const ending = await load(broker).then(

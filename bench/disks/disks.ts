@@ -77,7 +77,7 @@ function measure(run: Run): Figures {
   const [command, ...args] = [
     ...(volume ? ['bash', join(ROOT, 'bench/disks/volumes.sh'), `${volume.mbPerSecond}`, `${volume.writeMs}`] : []),
     process.execPath,
-    fileURLToPath(new URL('run.js', import.meta.url)),
+    fileURLToPath(new URL('run.ts', import.meta.url)),
     JSON.stringify(run),
   ]
   const variables = { ...env, QUEUE: `${volume?.queue ?? ''}`, OVERLAY: `${volume?.isOverlay}` }

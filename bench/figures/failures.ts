@@ -7,7 +7,7 @@ import { type Cost, costIn } from '../../test/soak/damage/table.ts'
 
 /** Runs a case of `npm run soak -- damage`. @throws Error if the case fails or is skipped */
 export async function costOf(name: string, ...flags: string[]): Promise<Cost> {
-  const args = [join(ROOT, 'dist/test/soak/main.js'), 'damage', name, '--layout', 'combined', ...flags]
+  const args = [join(ROOT, 'test/soak/main.ts'), 'damage', name, '--layout', 'combined', ...flags]
   const soak = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
   const ended = once(soak, 'close')
   let cost: Cost | undefined

@@ -11,7 +11,7 @@ import type { Counts } from './probe.ts'
 const WRITES = { warmUp: 20_000, counted: 40_000, profiled: 4000 }
 const RECORD_BYTES = 1000
 const TOP_FUNCTIONS = 10
-const PROBE = new URL('probe.js', import.meta.url).href
+const PROBE = new URL('probe.ts', import.meta.url).href
 
 /** Counts what three nodes together allocate for one record with acks=all, written to one of six partitions. */
 export async function garbage({ commit, isTrial }: Settings): Promise<object> {

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import kafkajs from 'kafkajs'
 import { orderOf, SCHEMAS } from './orders.ts'
 
-const peer = createRequire(fileURLToPath(new URL('../../../compat/features/records/package.json', import.meta.url)))
+const peer = createRequire(fileURLToPath(new URL('../../compat/features/records/package.json', import.meta.url)))
 const clientOf = (address: string) => new kafkajs.Kafka({ brokers: [address], logLevel: kafkajs.logLevel.NOTHING })
 
 async function producerOf(address: string): Promise<kafkajs.Producer> {

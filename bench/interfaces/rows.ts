@@ -17,7 +17,7 @@ export interface Row {
   readonly peer?: { readonly name: string; readonly limit: number; readonly work: Work }
 }
 
-const NODE = [process.execPath, fileURLToPath(new URL('programs.js', import.meta.url))]
+const NODE = [process.execPath, fileURLToPath(new URL('programs.ts', import.meta.url))]
 const PYTHON = [join(ROOT, 'compat/clients/python/target/bin/python'), '-B', join(ROOT, 'bench/interfaces/programs.py')]
 
 const createTopic = (stage: Stage, partitions: number) =>

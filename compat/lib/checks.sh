@@ -3,8 +3,6 @@ source "$(dirname "${BASH_SOURCE[0]}")/lock.sh"
 
 # Downloaded programs are kept in this directory between runs.
 tools=${ODRADEK_TOOLS:-${XDG_CACHE_HOME:-$HOME/.cache}/odradek}
-oldest_node=$tools/oldest-node
-oldest_node_bin=$oldest_node/node_modules/node/bin
 passed=0 failed=0 skipped=0
 
 # check WHAT COMMAND...: runs a program or a function, and prints its output if it fails.

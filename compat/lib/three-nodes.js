@@ -1,8 +1,8 @@
 // Three nodes in processes of their own, with the settings of a real cluster. BUILD=COMMIT runs another commit.
 import assert from 'node:assert/strict'
-import { buildCommit } from '../../dist/bench/commit.js'
-import { Program, ready, run } from '../../dist/test/node/broker-process.js'
-import { COMBINED, Nodes, ODRADEK } from '../../dist/test/soak/nodes.js'
+import { buildCommit } from '../../bench/commit.ts'
+import { Program, ready, run } from '../../test/node/broker-process.ts'
+import { COMBINED, Nodes, ODRADEK } from '../../test/soak/nodes.ts'
 
 const CONFIG = { 'odradek.profile': 'production', 'default.replication.factor': '3', 'min.insync.replicas': '2' }
 

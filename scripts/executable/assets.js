@@ -5,7 +5,7 @@ import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { crc32, deflateRawSync } from 'node:zlib'
 import { buildSync } from 'esbuild'
-import { INDEX_ASSET } from '../../dist/src/entry/executable/unpack.js'
+import { INDEX_ASSET } from '../../src/entry/executable/unpack.ts'
 import { programFiles } from '../program-files.js'
 import { npm } from './targets.js'
 

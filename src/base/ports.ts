@@ -30,7 +30,7 @@ export interface ThreadProgram {
   /** The name of the thread, which selects its bundled script: `dist/program/NAME-thread.cjs`. */
   readonly name: string
   /**
-   * The path of the thread's script, relative to `dist/src`. It is used when the code is not bundled, as in tests and
+   * The path of the thread's script, relative to `src`. It is used when the code is not bundled, as in tests and
    * benchmarks.
    */
   readonly unbundled: string

@@ -42,7 +42,7 @@ const CONFIG = { 'broker.rack': RACK, 'offsets.topic.num.partitions': 1, 'group.
  * Apache Kafka 4.4.0.
  */
 export async function compareTranscripts(t: Test, name: string, commands: Commands, config: object): Promise<void> {
-  const folder = new URL(`../../../test/api/${name}/`, import.meta.url)
+  const folder = new URL(`${name}/`, import.meta.url)
   // To record the expected responses again, start an empty Apache Kafka broker on 127.0.0.1 with the settings of the
   // `TestBroker` below. Then run the test with APACHE_KAFKA set to that broker's port.
   const kafkaPort = process.env.APACHE_KAFKA

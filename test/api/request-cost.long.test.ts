@@ -1,3 +1,4 @@
+// Needs: default flags
 import { Session } from 'node:inspector/promises'
 import { GCProfiler, getHeapStatistics } from 'node:v8'
 import fc from 'fast-check'
@@ -97,7 +98,7 @@ t.test('work, heap use and response size grow linearly with the length of each a
   /** Returns how many function calls the broker's code has made since this function was last called. */
   async function calls(): Promise<number> {
     const { result } = await session.post('Profiler.takePreciseCoverage')
-    const own = result.filter(({ url }) => url.includes('/dist/src/'))
+    const own = result.filter(({ url }) => url.startsWith(new URL('../../src/', import.meta.url).href))
     return own.flatMap(({ functions }) => functions).reduce((sum, { ranges }) => sum + ranges[0]!.count, 0)
   }
 

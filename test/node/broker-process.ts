@@ -1,14 +1,13 @@
+// Needs: bundles
 import { type ChildProcess, spawn } from 'node:child_process'
-import { existsSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 
 /** Root of the repository. */
-export const ROOT = findRoot(dirname(fileURLToPath(import.meta.url)))
+export const ROOT = join(import.meta.dirname, '../..')
 export const PROGRAM = join(ROOT, 'bin/odradek.js')
 
 const RELAYS_SIGNALS = process.platform === 'win32'
-const RELAY = ['--import', new URL('signal-relay.js', import.meta.url).href]
+const RELAY = ['--import', new URL('signal-relay.ts', import.meta.url).href]
 
 export interface ProcessOptions {
   /** The command to run. By default, `bin/odradek.js` of this repository is run. */
@@ -148,8 +147,4 @@ function cleanEnvironment(): NodeJS.ProcessEnv {
       !name.startsWith('KAFKA_') && !name.startsWith('TAP') && name !== 'CLUSTER_ID' && name !== 'NODE_OPTIONS',
   )
   return Object.fromEntries(kept)
-}
-
-function findRoot(from: string): string {
-  return existsSync(join(from, 'package.json')) ? from : findRoot(dirname(from))
 }

@@ -34,7 +34,7 @@ t.test('a broker with a record in each of 300 partitions stops cleanly', async (
  *   so far, or undefined if no flush is running.
  */
 async function exitCode(stopMs: number, flushedLogs: string): Promise<number> {
-  const module = pathToFileURL(join(ROOT, 'dist/src/entry/process/process-shutdown.js')).href
+  const module = pathToFileURL(join(ROOT, 'src/entry/process/process-shutdown.ts')).href
   const script = `
     import { ProcessShutdown } from '${module}'
     let stopping = false

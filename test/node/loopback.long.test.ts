@@ -1,3 +1,4 @@
+// Needs: bundles
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'

@@ -2,7 +2,6 @@ import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { pathToFileURL } from 'node:url'
 
 /** A temporary copy of the repository and its build, into which bugs are inserted. */
 export class Copy {
@@ -19,19 +18,15 @@ export class Copy {
   }
 
   read(file: string): string {
-    return readFileSync(join(this.root, file), 'utf8')
+    return readFileSync(this.path(file), 'utf8')
   }
 
-  /** Replaces a source file, and compiles it. */
-  async write(file: string, source: string): Promise<void> {
-    const { toJavaScript } = await import(pathToFileURL('scripts/compile.js').href)
-    writeFileSync(join(this.root, file), source)
-    writeFileSync(this.compiled(file), (await toJavaScript(source, file)).code)
+  write(file: string, source: string): void {
+    writeFileSync(this.path(file), source)
   }
 
-  /** Returns the absolute path of a source file's JavaScript. */
-  compiled(file: string): string {
-    return join(this.root, 'dist', file.replace(/\.ts$/, '.js'))
+  path(file: string): string {
+    return join(this.root, file)
   }
 
   remove(): void {

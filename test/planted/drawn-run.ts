@@ -24,9 +24,9 @@ type Runner = Pick<TestRunner, 'firstFailure' | 'stop'>
 const LOAD_MS = 30
 
 export async function runDrawnBugs(copy: Copy, bugs: readonly DrawnBug[], options: DrawOptions): Promise<void> {
-  const header = `import * as planted from "${pathToFileURL(copy.compiled('test/planted/switches.ts'))}";`
+  const header = `import * as planted from "${pathToFileURL(copy.path('test/planted/switches.ts'))}";`
   for (const [file, ofFile] of groupBy(bugs, (bug) => bug.file))
-    await copy.write(file, header + withSwitches(copy.read(file), ofFile))
+    copy.write(file, header + withSwitches(copy.read(file), ofFile))
   const runners = Array.from({ length: options.jobs }, () => new TestRunner(copy))
   const survivors = new Set(bugs)
   for (const files of options.rounds) {

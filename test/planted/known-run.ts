@@ -41,9 +41,9 @@ export async function runKnownBugs(copy: Copy, bugs: readonly KnownBug[], limits
 
 async function withBug<T>(copy: Copy, bug: KnownBug, run: () => T | Promise<T>): Promise<T> {
   const sources = new Map(bug.patches.map(({ file }) => [file, copy.read(file)]))
-  for (const [file, source] of sources) await copy.write(file, patched(file, source, bug))
+  for (const [file, source] of sources) copy.write(file, patched(file, source, bug))
   const result = await run()
-  for (const [file, source] of sources) await copy.write(file, source)
+  for (const [file, source] of sources) copy.write(file, source)
   return result
 }
 
@@ -104,7 +104,7 @@ function findBySimulator(copy: Copy, bug: KnownBug, { seed, seeds, jobs }: Simul
       results.push(result)
       return results.some(({ violation }) => violation)
     }
-    await runPool({ jobs, tasks, worker: copy.compiled('test/sim/worker.ts'), report })
+    await runPool({ jobs, tasks, worker: copy.path('test/sim/worker.ts'), report })
     return results
   }
   const sound: Simulate = async (some) => {

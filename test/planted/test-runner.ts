@@ -40,14 +40,14 @@ export class TestRunner {
 
   /** Runs all tests of a file without a bug, and returns those that pass. Call it once, before `firstFailure`. */
   survey(file: string): Promise<PassedTest[]> {
-    const path = this.#copy.compiled(file)
+    const path = this.#copy.path(file)
     writeFileSync(path, readFileSync(path, 'utf8').replace(/^import (\w+).* from "tap"/m, 'const $1 = plantedRoot'))
     return this.#run({ path, tests: undefined, bug: undefined })
   }
 
   /** Returns the first of the tests that fails, hangs or ends the process. */
   async firstFailure(file: string, tests: readonly PassedTest[], bug?: string): Promise<PassedTest | undefined> {
-    const passed = await this.#run({ path: this.#copy.compiled(file), tests, bug })
+    const passed = await this.#run({ path: this.#copy.path(file), tests, bug })
     return tests[passed.length]
   }
 
@@ -79,7 +79,7 @@ export class TestRunner {
     // A killed worker leaves its temporary files, so they go into the copy.
     const temporary = join(this.#copy.root, 'tmp')
     mkdirSync(temporary, { recursive: true })
-    return fork(this.#copy.compiled('test/planted/test-worker.ts'), {
+    return fork(this.#copy.path('test/planted/test-worker.ts'), {
       cwd: this.#copy.root,
       env: { ...process.env, TAP_TIMEOUT: '0', TMPDIR: temporary, TEMP: temporary },
       execArgv: ['--min-semi-space-size=32', '--max-semi-space-size=32', '--no-flush-bytecode'],

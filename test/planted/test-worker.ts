@@ -12,7 +12,7 @@ import { cpuMs } from './watchdog.ts'
 /** The limits for loading a file, and for a test whose usual cost is not known. */
 const GENEROUS: Cost = { cpuMs: 120_000, idleMs: 60_000 }
 
-const watchdog = new Worker(new URL('./watchdog.js', import.meta.url))
+const watchdog = new Worker(new URL('./watchdog.ts', import.meta.url))
 const idleMs = () => performance.eventLoopUtilization().idle
 const report = (progress: Progress) => process.send!(progress)
 let idleLimitMs = Number.POSITIVE_INFINITY

@@ -7,7 +7,7 @@ const NOT_DEFINITIONS = ['schema/', 'wire/', 'compression/', 'records/', 'index.
 /** Returns every message that a file of `protocol/` exports, by name. */
 export async function allMessages(): Promise<Map<string, AnyMessage>> {
   const messages = new Map<string, AnyMessage>()
-  const files = readdirSync(ROOT, { recursive: true, encoding: 'utf8' }).filter((file) => /(?<!\.d)\.[jt]s$/.test(file))
+  const files = readdirSync(ROOT, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.ts'))
   for (const file of files) {
     if (NOT_DEFINITIONS.some((part) => file.includes(part))) continue
     const exported = (await import(new URL(file, ROOT).href)) as Record<string, unknown>

@@ -1,3 +1,4 @@
+// Needs: own process
 import t from 'tap'
 import { RegistryClient } from '../../src/registry/records/registry-client.ts'
 import { jsonTextOf } from '../../src/tools/records/readings.ts'

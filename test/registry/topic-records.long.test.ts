@@ -1,3 +1,4 @@
+// Needs: own process
 import t from 'tap'
 import { fingerprintOf } from '../../src/registry/content.ts'
 import type { SchemaType } from '../../src/registry/formats/schema.ts'

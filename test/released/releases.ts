@@ -3,8 +3,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { gunzipSync } from 'node:zlib'
 
-// This file runs from dist/test/released, also for suites that have another working directory.
-const FIXTURES = fileURLToPath(new URL('../../../test/fixtures/released', import.meta.url))
+const FIXTURES = fileURLToPath(new URL('../fixtures/released', import.meta.url))
 
 /** Maps the commit of each Odradek release to a folder with the data that it has stored. */
 export const RELEASES: ReadonlyMap<string, string> = new Map(

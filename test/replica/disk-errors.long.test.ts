@@ -1,3 +1,4 @@
+// Needs: own process
 // Takes a broker's replicas through their life, and throws an error at each place that calls the disk.
 import t from 'tap'
 import { DiskError } from '../../src/base/disk.ts'

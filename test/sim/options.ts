@@ -1,3 +1,5 @@
+import { KNOWN } from './known-seeds.ts'
+
 export interface SimOptions {
   readonly seed: number
   readonly seeds: number
@@ -24,11 +26,12 @@ const DISK_CRASH_MINUTES = 0.25
 const DISK_DAMAGE_MINUTES = 0.1
 const TIERED_MINUTES = 0.07
 
-const USAGE = `npm run sim -- [--seed N] [--seeds K] [--also A,B] [--reaches EVENT] [--minutes M] [--jobs J] [--brokers B] [--transactions] [--cleanup] [--groups] [--disk-crashes] [--disk-damage] [--tiered] [--crash-points] [--trace]
+const USAGE = `npm run sim -- [--seed N] [--seeds K] [--also A,B] [--known] [--reaches EVENT] [--minutes M] [--jobs J] [--brokers B] [--transactions] [--cleanup] [--groups] [--disk-crashes] [--disk-damage] [--tiered] [--crash-points] [--trace]
 
   --seed N      first seed (default: random)
   --seeds K     number of seeds, from N to N+K-1 (default: 1)
   --also A,B    these seeds too
+  --known       the seeds and events of test/sim/known-seeds.ts, for a plain run, --disk-damage or --disk-crashes
   --reaches EVENT  fail unless a seed counts this event, as the end of a run names it; may be repeated
   --minutes M   simulated minutes with faults per seed (default: 1, with --groups ${GROUP_MINUTES}, with --disk-crashes ${DISK_CRASH_MINUTES},
                 with --disk-damage ${DISK_DAMAGE_MINUTES}, with --tiered ${TIERED_MINUTES})
@@ -54,7 +57,7 @@ export function parseOptions(args: readonly string[], randomSeed: number): SimOp
   const reaches: string[] = []
   const rest = [...args]
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    if (/^--(trace|transactions|cleanup|groups|disk-crashes|disk-damage|tiered|crash-points)$/.test(word))
+    if (/^--(known|trace|transactions|cleanup|groups|disk-crashes|disk-damage|tiered|crash-points)$/.test(word))
       switches.add(word)
     else if (/^--(seed|seeds|minutes|jobs|brokers)$/.test(word)) values.set(word.slice(2), number(rest.shift()))
     else if (word === '--also') also.push(...String(rest.shift()).split(',').map(number))
@@ -66,6 +69,12 @@ export function parseOptions(args: readonly string[], randomSeed: number): SimOp
   const diskDamage = switches.has('--disk-damage')
   const tiered = switches.has('--tiered')
   const diskMinutes = diskDamage ? DISK_DAMAGE_MINUTES : diskCrashes ? DISK_CRASH_MINUTES : undefined
+  if (switches.has('--known')) {
+    const known = diskDamage ? KNOWN.diskDamage : diskCrashes ? KNOWN.diskCrashes : KNOWN.plain
+    also.push(...Object.values(known.seeds).flat())
+    reaches.push(...known.reaches)
+    if (!values.has('seed')) values.set('seed', also.shift()!)
+  }
   return {
     seed: values.get('seed') ?? randomSeed,
     seeds: values.get('seeds') ?? 1,

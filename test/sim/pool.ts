@@ -52,7 +52,7 @@ const WORKER_FLAGS = [
   '--single-threaded-gc',
 ]
 
-const WORKER = fileURLToPath(new URL('./worker.js', import.meta.url))
+const WORKER = fileURLToPath(new URL('./worker.ts', import.meta.url))
 
 /**
  * Distributes simulation runs, one for each seed, over several worker processes. Each worker does one run at a time.

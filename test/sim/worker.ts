@@ -5,7 +5,7 @@ import type { SeedReport, SeedTask } from './pool.ts'
 import { simulate } from './simulation.ts'
 
 const cpuSeconds = Number(process.argv[2])
-const watchdog = new Worker(new URL('../planted/watchdog.js', import.meta.url), { execArgv: [] })
+const watchdog = new Worker(new URL('../planted/watchdog.ts', import.meta.url), { execArgv: [] })
 watchdog.unref()
 
 /**

@@ -2,7 +2,7 @@
 // starts its own broker, with a clock that the test controls.
 import assert from 'node:assert/strict'
 import { startBroker } from '../../../dist/index.mjs'
-import { freePortRow } from '../../../dist/test/ports.js'
+import { freePortRow } from '../../../test/ports.ts'
 import { eventually, run, scenario } from '../../lib/runner.js'
 import { startKcat } from './client.js'
 

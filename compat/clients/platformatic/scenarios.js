@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { PARTITIONERS } from '../../../dist/protocol/records/partitioner.js'
+import { PARTITIONERS } from '../../../protocol/records/partitioner.ts'
 import { commonScenarios, numbered, sharedEvenly, values } from '../../lib/node-scenarios.js'
 import { eventually, run, scenario } from '../../lib/runner.js'
 import { connectAdmin, consume, produce, withAdmin } from './client.js'

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { classArchiveOf } from '../../../dist/test/soak/apache-kafka.js'
+import { classArchiveOf } from '../../../test/soak/apache-kafka.ts'
 import { SharedNode } from './node.js'
 
 const target = (name) => fileURLToPath(new URL(`target/${name}`, import.meta.url))

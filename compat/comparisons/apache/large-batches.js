@@ -1,11 +1,11 @@
 // Lets Odradek compact zstd batches that would fill more than 2 GiB as gzip. Apache Kafka must then start on the
 // directory, and read the same records.
 import assert from 'node:assert/strict'
-import { API_KEY } from '../../../dist/protocol/api/index.js'
-import { Codec } from '../../../dist/protocol/compression/index.js'
-import { buildBatch } from '../../../dist/protocol/records/build.js'
-import { SeededRandom } from '../../../dist/src/testing/seeded-random.js'
-import { Wire } from '../../../dist/test/api/harness.js'
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { Codec } from '../../../protocol/compression/index.ts'
+import { buildBatch } from '../../../protocol/records/build.ts'
+import { SeededRandom } from '../../../src/testing/seeded-random.ts'
+import { Wire } from '../../../test/api/harness.ts'
 import { eventually, run, scenario } from '../../lib/runner.js'
 import { SharedNode } from './node.js'
 

@@ -4,8 +4,8 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { freePortRow } from '../../../dist/test/ports.js'
-import { shortLivedJvmOf } from '../../../dist/test/soak/apache-kafka.js'
+import { freePortRow } from '../../../test/ports.ts'
+import { shortLivedJvmOf } from '../../../test/soak/apache-kafka.ts'
 
 const ODRADEK = [process.execPath, fileURLToPath(new URL('../../../bin/odradek.js', import.meta.url))]
 const LOG = '-Dorg.slf4j.simpleLogger'

@@ -1,9 +1,9 @@
 // A directory of Apache Kafka 3.9, whose topics have configs that 4.0 has removed or no longer accepts.
 import assert from 'node:assert/strict'
-import { API_KEY } from '../../../dist/protocol/api/index.js'
-import { RESOURCE } from '../../../dist/src/metadata/image.js'
-import { apacheKafkaRelease } from '../../../dist/test/soak/apache-kafka.js'
-import { ODRADEK } from '../../../dist/test/soak/nodes.js'
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { RESOURCE } from '../../../src/metadata/image.ts'
+import { apacheKafkaRelease } from '../../../test/soak/apache-kafka.ts'
+import { ODRADEK } from '../../../test/soak/nodes.ts'
 import { run, scenario } from '../../lib/runner.js'
 import { withNodes } from './with-nodes.js'
 

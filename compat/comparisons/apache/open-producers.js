@@ -1,8 +1,8 @@
 // An idempotent producer stays open while Odradek and Apache Kafka take turns on one directory.
 import assert from 'node:assert/strict'
-import { API_KEY } from '../../../dist/protocol/api/index.js'
-import { errorName } from '../../../dist/protocol/errors.js'
-import { batchOf, Wire } from '../../../dist/test/api/harness.js'
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { errorName } from '../../../protocol/errors.ts'
+import { batchOf, Wire } from '../../../test/api/harness.ts'
 import { eventually, scenario } from '../../lib/runner.js'
 import { SharedNode } from './node.js'
 

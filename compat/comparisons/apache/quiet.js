@@ -1,7 +1,7 @@
 // Partitions without traffic, in a cluster of one Odradek broker and one Apache Kafka broker that follow each other.
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { programsOf } from '../../../dist/test/soak/apache-kafka.js'
+import { programsOf } from '../../../test/soak/apache-kafka.ts'
 import { eventually, run, scenario } from '../../lib/runner.js'
 import { withNodes } from './with-nodes.js'
 

@@ -1,6 +1,6 @@
 // Apache Kafka runs on a directory of the development profile, which must not take that for a loss.
 import assert from 'node:assert/strict'
-import { runCommand } from '../../../dist/test/entry/cli/command.js'
+import { runCommand } from '../../../test/entry/cli/command.ts'
 import { eventually, scenario } from '../../lib/runner.js'
 import { SharedNode } from './node.js'
 

@@ -30,5 +30,5 @@ case ${1:-all} in all | tokens) node tokens.js || status=1 ;; esac
 case ${1:-all} in all | quiet) node quiet.js || status=1 ;; esac
 case ${1:-all} in all | old-configs) node old-configs.js || status=1 ;; esac
 case ${1:-all} in quotas) node quotas.js || status=1 ;; esac
-case ${1:-all} in all | mixed) node ../../../dist/test/soak/main.js mixed || status=1 ;; esac
+case ${1:-all} in all | mixed) node ../../../test/soak/main.ts mixed || status=1 ;; esac
 exit $status

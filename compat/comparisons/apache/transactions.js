@@ -1,5 +1,5 @@
 // Tests transactions in a cluster of one Odradek broker and one Apache Kafka broker. The client is Transactions.java.
-import { programsOf } from '../../../dist/test/soak/apache-kafka.js'
+import { programsOf } from '../../../test/soak/apache-kafka.ts'
 import { run, scenario } from '../../lib/runner.js'
 import { java } from './node.js'
 import { withNodes } from './with-nodes.js'

@@ -1,6 +1,6 @@
-import { SeededRandom } from '../../../dist/src/testing/seeded-random.js'
-import { ClusterClient } from '../../../dist/test/soak/cluster-client.js'
-import { Nodes } from '../../../dist/test/soak/nodes.js'
+import { SeededRandom } from '../../../src/testing/seeded-random.ts'
+import { ClusterClient } from '../../../test/soak/cluster-client.ts'
+import { Nodes } from '../../../test/soak/nodes.ts'
 
 /** Runs `task` with nodes and a client of them. After a failure it notes their logs, and keeps their directories. */
 export async function withNodes(options, note, task) {

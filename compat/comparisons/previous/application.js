@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { setTimeout as pass } from 'node:timers/promises'
 import { Kafka, logLevel } from 'kafkajs'
-import { Program } from '../../../dist/test/node/broker-process.js'
+import { Program } from '../../../test/node/broker-process.ts'
 import { eventually } from '../../lib/runner.js'
 import { PASSWORD } from './cluster.js'
 

@@ -1,5 +1,5 @@
 // Draws cases in which each row of the tables meets each row of the others.
-import { SeededRandom } from '../../../dist/src/testing/seeded-random.js'
+import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { EVENTS } from './events.js'
 import { SURROUNDINGS } from './surroundings.js'
 import { WORK } from './work.js'

@@ -1,5 +1,5 @@
-import { settle } from '../../../dist/bench/compare/contender.js'
-import { within } from '../../../dist/test/soak/waiting.js'
+import { settle } from '../../../bench/compare/contender.ts'
+import { within } from '../../../test/soak/waiting.ts'
 import { Application } from './application.js'
 import { Cluster } from './cluster.js'
 

@@ -19,8 +19,8 @@ import { spawnSync } from 'node:child_process'
 import { getPriority, setPriority } from 'node:os'
 import { delimiter } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Program } from '../../../dist/test/node/broker-process.js'
-import { SHORT_LIVED_JVM } from '../../../dist/test/soak/apache-kafka.js'
+import { Program } from '../../../test/node/broker-process.ts'
+import { SHORT_LIVED_JVM } from '../../../test/soak/apache-kafka.ts'
 
 const path = (name) => fileURLToPath(new URL(name, import.meta.url))
 const CLASSES = [path('../../features/groups/target/streams-jars/*'), path('target/classes')].join(delimiter)

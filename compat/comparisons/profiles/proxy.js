@@ -1,12 +1,12 @@
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { API_KEY } from '../../../dist/protocol/api/index.js'
-import { ErrorCode } from '../../../dist/protocol/errors.js'
-import { decodeRequestHeader, encodeRequest } from '../../../dist/protocol/frame.js'
-import { ResponseHeader, responseHeaderVersion } from '../../../dist/protocol/header.js'
-import { Reader } from '../../../dist/protocol/wire/reader.js'
-import { ownAddresses } from '../../../dist/src/base/loopback.js'
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { decodeRequestHeader, encodeRequest } from '../../../protocol/frame.ts'
+import { ResponseHeader, responseHeaderVersion } from '../../../protocol/header.ts'
+import { Reader } from '../../../protocol/wire/reader.ts'
+import { ownAddresses } from '../../../src/base/loopback.ts'
 
 const OF_MEMBERS = [
   API_KEY.JOIN_GROUP,

@@ -4,7 +4,7 @@
 //
 // A pause here is part of the scenario: a fault that lasts, or the time in which a wrong rebalance would show.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { API_KEY } from '../../../dist/protocol/api/index.js'
+import { API_KEY } from '../../../protocol/api/index.ts'
 
 const CLEAN = { unread: [], twice: [], errors: [], isAnyExpelled: false }
 const SHARED = { ...CLEAN, owners: [1, 1] }

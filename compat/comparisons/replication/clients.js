@@ -5,8 +5,8 @@ import { randomUUID } from 'node:crypto'
 import { delimiter } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import kafkajs from 'kafkajs'
-import { Program, run } from '../../../dist/test/node/broker-process.js'
-import { SHORT_LIVED_JVM } from '../../../dist/test/soak/apache-kafka.js'
+import { Program, run } from '../../../test/node/broker-process.ts'
+import { SHORT_LIVED_JVM } from '../../../test/soak/apache-kafka.ts'
 
 export const clientsOf = (brokers) => ({ kafkajs: ofKafkajs(brokers), kcat: kcat(brokers), java: java(brokers) })
 

@@ -4,10 +4,10 @@ import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { startCluster } from '../../../dist/src/entry/library/start-cluster.js'
-import { freePortRow } from '../../../dist/test/ports.js'
-import { programsOf } from '../../../dist/test/soak/apache-kafka.js'
-import { SoakNode } from '../../../dist/test/soak/nodes.js'
+import { startCluster } from '../../../src/entry/library/start-cluster.ts'
+import { freePortRow } from '../../../test/ports.ts'
+import { programsOf } from '../../../test/soak/apache-kafka.ts'
+import { SoakNode } from '../../../test/soak/nodes.ts'
 
 const BROKERS = [1, 2, 3]
 const CONTROLLER = 4

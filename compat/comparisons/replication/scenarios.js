@@ -1,8 +1,8 @@
 // In each experiment every client has a topic of its own, and all clients take each step together.
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { API_KEY } from '../../../dist/protocol/api/index.js'
-import { Wire } from '../../../dist/test/api/harness.js'
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { Wire } from '../../../test/api/harness.ts'
 import { eventually, run, scenario } from '../../lib/runner.js'
 import { clientsOf } from './clients.js'
 import { startApacheKafka, startOdradek } from './clusters.js'

@@ -10,7 +10,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { exportJWK, generateKeyPair, SignJWT, UnsecuredJWT } from 'jose'
 import kafkajs from 'kafkajs'
-import { testCa } from '../../../dist/test/security/tls/certificates.js'
+import { testCa } from '../../../test/security/tls/certificates.ts'
 import { run, scenario } from '../../lib/runner.js'
 import { freePorts, java, SharedNode } from '../apache/node.js'
 

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pass } from 'node:timers/promises'
-import { shuffle } from '../../../dist/src/controller/replica-placement.js'
+import { shuffle } from '../../../src/controller/replica-placement.ts'
 import { odradek, restartAll } from '../../lib/three-nodes.js'
 
 /** Each ends with all nodes running. The longer outages outlast a broker's session of 9 s. */

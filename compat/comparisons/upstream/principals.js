@@ -1,6 +1,6 @@
 // Tests of ACLs name the users of plaintext listeners with a Java class, which Odradek cannot load. So such a connection
 // waits until the JVM has named its user, and then starts with that principal in place of User:ANONYMOUS.
-import { Connection } from '../../../dist/src/net/connection.js'
+import { Connection } from '../../../src/net/connection.ts'
 
 const principalsByRemote = new WeakMap()
 

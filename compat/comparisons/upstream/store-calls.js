@@ -1,5 +1,5 @@
 // Tests of tiered storage wait for the calls that a broker makes to its plug-in. These are the same calls to Odradek's store.
-import { LocalLayout } from '../../../dist/src/tiered/store/local-layout.js'
+import { LocalLayout } from '../../../src/tiered/store/local-layout.ts'
 
 const INDEX_EVENTS = {
   offset: 'FETCH_OFFSET_INDEX',

@@ -1,9 +1,9 @@
 // Reads topics from the files of a finished chaos run, and so independently of what `odradek chaos` has recorded.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { batches } from '../../../dist/protocol/records/batch.js'
-import { parseMarker } from '../../../dist/protocol/records/control.js'
-import { readRecords } from '../../../dist/protocol/records/record.js'
+import { batches } from '../../../protocol/records/batch.ts'
+import { parseMarker } from '../../../protocol/records/control.ts'
+import { readRecords } from '../../../protocol/records/record.ts'
 
 const NODES = [1, 2, 3]
 const PARTITIONS = [0, 1, 2]

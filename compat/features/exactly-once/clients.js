@@ -7,8 +7,8 @@
 import { appendFileSync } from 'node:fs'
 import { delimiter } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Program } from '../../../dist/test/node/broker-process.js'
-import { SHORT_LIVED_JVM } from '../../../dist/test/soak/apache-kafka.js'
+import { Program } from '../../../test/node/broker-process.ts'
+import { SHORT_LIVED_JVM } from '../../../test/soak/apache-kafka.ts'
 import { eventually } from '../../lib/runner.js'
 
 const path = (name) => fileURLToPath(new URL(name, import.meta.url))

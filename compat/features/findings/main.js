@@ -5,14 +5,14 @@
 import assert from 'node:assert/strict'
 import { delimiter } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { createSystem } from '../../../dist/src/base/system/create-system.js'
-import { startBroker } from '../../../dist/src/index.js'
-import { Client } from '../../../dist/src/tools/client/client.js'
-import { offsetsOfGroup } from '../../../dist/src/tools/client/group-offsets.js'
-import { examine } from '../../../dist/src/tools/findings/examine.js'
-import { reportText } from '../../../dist/src/tools/findings/report-text.js'
-import { Program } from '../../../dist/test/node/broker-process.js'
-import { SHORT_LIVED_JVM } from '../../../dist/test/soak/apache-kafka.js'
+import { createSystem } from '../../../src/base/system/create-system.ts'
+import { startBroker } from '../../../src/index.ts'
+import { Client } from '../../../src/tools/client/client.ts'
+import { offsetsOfGroup } from '../../../src/tools/client/group-offsets.ts'
+import { examine } from '../../../src/tools/findings/examine.ts'
+import { reportText } from '../../../src/tools/findings/report-text.ts'
+import { Program } from '../../../test/node/broker-process.ts'
+import { SHORT_LIVED_JVM } from '../../../test/soak/apache-kafka.ts'
 
 const BACKLOG = 10_000
 const STOPS = 5

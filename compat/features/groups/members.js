@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict'
 import { delimiter } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Program } from '../../../dist/test/node/broker-process.js'
-import { apacheKafkaJars, shortLivedJvmOf } from '../../../dist/test/soak/apache-kafka.js'
+import { Program } from '../../../test/node/broker-process.ts'
+import { apacheKafkaJars, shortLivedJvmOf } from '../../../test/soak/apache-kafka.ts'
 
 const path = (name) => fileURLToPath(new URL(name, import.meta.url))
 const JARS = apacheKafkaJars()

@@ -1,4 +1,4 @@
-import { API_KEY } from '../../../dist/protocol/api/index.js'
+import { API_KEY } from '../../../protocol/api/index.ts'
 import { eventually } from '../../lib/runner.js'
 
 /** Makes a node the leader of partition 0 of a topic that has a replica on each node. */

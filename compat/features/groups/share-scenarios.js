@@ -1,11 +1,11 @@
 // Tests share groups (KIP-932). Each client library has its own group of two consumers, called workers. All groups read
 // the only partition of the topic `jobs`.
 import assert from 'node:assert/strict'
-import { API_KEY } from '../../../dist/protocol/api/index.js'
-import { SeededRandom } from '../../../dist/src/testing/seeded-random.js'
-import { programsOf } from '../../../dist/test/soak/apache-kafka.js'
-import { ClusterClient } from '../../../dist/test/soak/cluster-client.js'
-import { COMBINED, Nodes, SOAK_TIMES } from '../../../dist/test/soak/nodes.js'
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { SeededRandom } from '../../../src/testing/seeded-random.ts'
+import { programsOf } from '../../../test/soak/apache-kafka.ts'
+import { ClusterClient } from '../../../test/soak/cluster-client.ts'
+import { COMBINED, Nodes, SOAK_TIMES } from '../../../test/soak/nodes.ts'
 import { PROFILE } from '../../lib/broker.js'
 import { eventually, scenario } from '../../lib/runner.js'
 import { moveLeader } from './move-leader.js'

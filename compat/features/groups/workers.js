@@ -3,7 +3,7 @@
 // for a line on standard input before accepting.
 // Workers print the value, delivery count and offset of each delivery.
 import { fileURLToPath } from 'node:url'
-import { Program } from '../../../dist/test/node/broker-process.js'
+import { Program } from '../../../test/node/broker-process.ts'
 import { JAVA } from './members.js'
 
 const COMMANDS = { java: [...JAVA, 'Worker'], 'franz-go': [fileURLToPath(new URL('target/worker', import.meta.url))] }

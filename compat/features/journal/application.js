@@ -6,7 +6,7 @@
 // With the variable SCRAM_USER, the services log in by SCRAM-SHA-256, with that word as name and password.
 import { delimiter } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { SHORT_LIVED_JVM } from '../../../dist/test/soak/apache-kafka.js'
+import { SHORT_LIVED_JVM } from '../../../test/soak/apache-kafka.ts'
 
 const path = (name) => fileURLToPath(new URL(name, import.meta.url))
 const CLASSES = [path('../groups/target/streams-jars/*'), path('target/classes')].join(delimiter)

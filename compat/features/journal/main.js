@@ -1,9 +1,9 @@
 // Runs the applications of all libraries side by side on one cluster, and prints one line of TAP for each.
 import { tmpdir } from 'node:os'
 import { parseArgs } from 'node:util'
-import { startBroker, startCluster } from '../../../dist/src/index.js'
-import { Program } from '../../../dist/test/node/broker-process.js'
-import { until } from '../../../dist/test/until.js'
+import { startBroker, startCluster } from '../../../src/index.ts'
+import { Program } from '../../../test/node/broker-process.ts'
+import { until } from '../../../test/until.ts'
 import { Host } from '../../comparisons/profiles/clients.js'
 import { Application, PROGRAMS } from './application.js'
 import { againstTrace, againstWatch } from './compare.js'

@@ -2,7 +2,7 @@
 // and a producer that the partition has forgotten must be able to go on (ADR 42).
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
-import { startBroker, startCluster } from '../../../dist/src/index.js'
+import { startBroker, startCluster } from '../../../src/index.ts'
 import { eventually, Skip, scenario } from '../../lib/runner.js'
 import { COMMANDS, Producers, path } from './programs.js'
 

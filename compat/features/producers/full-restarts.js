@@ -4,8 +4,8 @@
 // whose answer has taken less than half a second. It dates its records back by its last argument, in milliseconds.
 import assert from 'node:assert/strict'
 import { setTimeout as pass } from 'node:timers/promises'
-import { SeededRandom } from '../../../dist/src/testing/seeded-random.js'
-import { Program } from '../../../dist/test/node/broker-process.js'
+import { SeededRandom } from '../../../src/testing/seeded-random.ts'
+import { Program } from '../../../test/node/broker-process.ts'
 import { scenario } from '../../lib/runner.js'
 import { harmsOf, recordsOf, restartAll, withThreeNodes } from '../../lib/three-nodes.js'
 import { STEADY_COMMANDS } from './programs.js'

@@ -4,7 +4,7 @@
 // In place of a value, `then` makes the program wait for another line. In Java and Python, `large` has 200,000 bytes.
 import { delimiter } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Program } from '../../../dist/test/node/broker-process.js'
+import { Program } from '../../../test/node/broker-process.ts'
 
 export const path = (name) => fileURLToPath(new URL(name, import.meta.url))
 const CLASSES = [path('../retention/target/jars/*'), path('target/classes')].join(delimiter)

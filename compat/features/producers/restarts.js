@@ -1,7 +1,7 @@
 // A broker that starts empty must not give the id of a living producer to a new one, whose batches would then pass for
 // duplicates.
 import assert from 'node:assert/strict'
-import { startBroker } from '../../../dist/src/entry/library/start-broker.js'
+import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { scenario } from '../../lib/runner.js'
 import { Producers } from './programs.js'
 

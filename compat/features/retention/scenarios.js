@@ -6,9 +6,9 @@ import { readdirSync, statSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Kafka, logLevel } from 'kafkajs'
-import { SeededRandom } from '../../../dist/src/testing/seeded-random.js'
-import { Program } from '../../../dist/test/node/broker-process.js'
-import { COMBINED, Nodes } from '../../../dist/test/soak/nodes.js'
+import { SeededRandom } from '../../../src/testing/seeded-random.ts'
+import { Program } from '../../../test/node/broker-process.ts'
+import { COMBINED, Nodes } from '../../../test/soak/nodes.ts'
 import { eventually, run, scenario } from '../../lib/runner.js'
 
 const MIB = 1 << 20

@@ -1,5 +1,5 @@
 // Generates pairs of Avro schemas: a random schema, and a variant of it with a few random changes.
-import { SeededRandom } from '../../../dist/src/testing/seeded-random.js'
+import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 
 const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string']
 const KINDS = ['primitive', 'primitive', 'known', 'enum', 'fixed', 'array', 'map', 'union', 'union', 'record', 'record']

@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { createFileRegistry, fromBinary, toBinary, toJson } from '@bufbuild/protobuf'
 import { FileDescriptorProtoSchema, FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt'
-import { parseSchema } from '../../../dist/src/registry/formats/parse.js'
+import { parseSchema } from '../../../src/registry/formats/parse.ts'
 
 const WORK = 'target/protos'
 

@@ -7,8 +7,8 @@ import { request } from 'node:https'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { AwsClient } from 'aws4fetch'
-import { Program } from '../../../dist/test/node/broker-process.js'
-import { freePortRow } from '../../../dist/test/ports.js'
+import { Program } from '../../../test/node/broker-process.ts'
+import { freePortRow } from '../../../test/ports.ts'
 import { eventually, Skip } from '../../lib/runner.js'
 
 const KEYS = { accessKeyId: 'hush-access-key', secretAccessKey: 'hush/secret+key' }

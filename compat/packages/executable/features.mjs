@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { freePortRow } from '../../../dist/test/ports.js'
+import { freePortRow } from '../../../test/ports.ts'
 import { directory, EXECUTABLE, FREE_PORTS, json, PROJECT, run, start, UNDER_WINE } from './program.mjs'
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd']

@@ -15,7 +15,7 @@ export npm_config_audit=false npm_config_fund=false npm_config_loglevel=error np
 export npm_config_ignore_scripts=true npm_config_prefer_offline=true
 # The tests load this dump.
 export DUMP=$here/../../../test/fixtures/dump-format-1
-export FAKE_S3=$here/../../../dist/test/base/system/object-stores/fake-s3.js
+export FAKE_S3=$here/../../../test/base/system/object-stores/fake-s3.ts
 
 (cd "$here/../../.." && npm pack --pack-destination "$project" >/dev/null)
 cd "$project"

@@ -17,7 +17,7 @@ export interface SpareResult {
 
 const urgentDirs = new Set<string>()
 let poolCalls = 0
-const thread = new Thread<SpareCall, SpareResult>({ name: 'spare', unbundled: 'base/system/spare-thread-main.js' })
+const thread = new Thread<SpareCall, SpareResult>({ name: 'spare', unbundled: 'base/system/spare-thread-main.ts' })
 
 /** Sets whether `dir` and its files may use the spare thread. */
 export function setUrgent(dir: string, isUrgent: boolean): void {

@@ -73,7 +73,8 @@ export class Thread<Request, Response> implements WorkerThread<Request, Response
     const program = findProgram(this.#options)
     // The worker inherits neither this process's Node flags nor NODE_OPTIONS. Otherwise the hooks that a test runner
     // loads through these settings would also be loaded into the worker.
-    const worker = new Worker(program, { workerData: this.#options.data, execArgv: yarnLoaderFlags(program), env: {} })
+    const env = program.endsWith('.ts') ? { NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? '' } : {}
+    const worker = new Worker(program, { workerData: this.#options.data, execArgv: yarnLoaderFlags(program), env })
     const isCurrent = () => this.#worker === worker
     worker.on('message', (message: Numbered<Response> | Question | 'idle') => {
       if (typeof message === 'object' && 'asked' in message) void this.#answer(worker, message)

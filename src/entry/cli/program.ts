@@ -10,12 +10,9 @@ const NAME = 'odradek'
  * Builds the yargs parser with the commands and their options. Its `parseAsync` method runs the command in `args`, and
  * throws CommandError if the command line is invalid.
  */
-export function createProgram(
-  args: readonly string[],
-  addCommands: (program: Argv, args: readonly string[]) => void,
-): Argv {
+export function createProgram(args: readonly string[], addCommands: (program: Argv) => void): Argv {
   const program = yargs(prepareWords(args)).scriptName(NAME).usage('$0 <command>')
-  addCommands(program, args)
+  addCommands(program)
   program
     .alias('help', 'h')
     .version(buildVersion())

@@ -14,7 +14,7 @@ export const runProgram = (args: readonly string[]): Promise<boolean> =>
     // If the command is `start`, which is the default, skip loading the other commands. The broker is then ready sooner
     // and uses less memory.
     const onlyStarts = (args[0] ?? 'start') === 'start' && !args.includes('--help') && !args.includes('-h')
-    const tools = onlyStarts ? undefined : await import('./tools.ts')
-    await createProgram(args, tools?.addAllCommands ?? ((program) => void program.command(startCommand))).parseAsync()
+    const all = onlyStarts ? undefined : await (await import('./tools.ts')).allCommands(args)
+    await createProgram(args, all ?? ((program) => void program.command(startCommand))).parseAsync()
     return true
   })

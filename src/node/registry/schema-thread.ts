@@ -8,7 +8,7 @@ import type { JobThread } from '../../registry/ports.ts'
  * has failed.
  */
 class SchemaThread implements JobThread {
-  readonly #thread = new Thread<Job, Outcome>({ name: 'schema', unbundled: 'node/registry/schema-thread-main.js' })
+  readonly #thread = new Thread<Job, Outcome>({ name: 'schema', unbundled: 'node/registry/schema-thread-main.ts' })
   readonly #jobs = new OrderedTasks<'all'>()
 
   /**

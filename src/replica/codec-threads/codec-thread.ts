@@ -7,7 +7,7 @@ import type { ThreadJob, ThreadOutcome } from './thread-check.ts'
 /** Larger records, as they were sent, stay on the event loop. */
 export const MAX_JOB_BYTES: number = 4 * MIB
 const WORD_BYTES = 8
-const PROGRAM = { name: 'codec', unbundled: 'node/broker/codec-thread-main.js' }
+const PROGRAM = { name: 'codec', unbundled: 'node/broker/codec-thread-main.ts' }
 
 /** One codec thread, which checks one batch at a time. Its calls reject if it has died. */
 export class CodecThread {

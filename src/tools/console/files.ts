@@ -5,7 +5,7 @@ import type { Route } from '../../http/routes.ts'
 import { ConfigError } from '../../node/config/config.ts'
 
 /** The location of the console's static files, relative to this module when it is bundled and when it is not. */
-const FOLDERS = ['console/', '../../../program/console/']
+const FOLDERS = ['console/', '../../../dist/program/console/']
 
 const TYPES = {
   'index.html': 'text/html; charset=utf-8',

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import t from 'tap'
 
-const MODULE = new URL('../../../src/base/system/heap.js', import.meta.url)
+const MODULE = new URL('../../../src/base/system/heap.ts', import.meta.url)
 const PRINT = `import(${JSON.stringify(MODULE)}).then((heap) => console.log(String(heap.heapLimitBytes() / 2 ** 20)))`
 
 const limitMib = (flags: string[], NODE_OPTIONS = '', script = PRINT) =>
@@ -17,7 +17,7 @@ t.test('the heap limit leaves out the young generation, however the size of the 
 })
 
 t.test('the young generation stops growing at a sixteenth of a small heap, and at 16 MiB', async (t) => {
-  const script = `import(${JSON.stringify(new URL('young-generation.js', MODULE))}).then(async (young) => {
+  const script = `import(${JSON.stringify(new URL('young-generation.ts', MODULE))}).then(async (young) => {
     young.limitYoungGeneration()
     const kept = []
     // V8 may exceed the size of the space for a moment, while a collection is pending.

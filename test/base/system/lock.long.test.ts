@@ -14,7 +14,7 @@ const noKernelLock = () => 'unavailable' as const
 const write = (file: string, holder: object) => fs.writeFileSync(file, `${JSON.stringify(holder)}\n`)
 const textOf = (file: string) => fs.readFileSync(file, 'utf8')
 
-const MODULE = fileURLToPath(new URL('../../../src/base/system/lock.js', import.meta.url))
+const MODULE = fileURLToPath(new URL('../../../src/base/system/lock.ts', import.meta.url))
 const hasNamespaces = linux && spawnSync('unshare', ['--uts', '--pid', '--fork', '--mount-proc', 'true']).status === 0
 const hasPython = spawnSync('python3', ['-c', 'import fcntl']).status === 0
 

@@ -6,7 +6,8 @@ export type Question = 'id' | 'inherited' | 'never' | 'throw' | 'exit'
 
 const ANSWERS: Record<Question, () => unknown> = {
   id: () => threadId,
-  inherited: () => [...process.execArgv, ...Object.keys(process.env)],
+  // Only a thread that runs from its source gets the cache.
+  inherited: () => [...process.execArgv, ...Object.keys(process.env).filter((name) => name !== 'NODE_COMPILE_CACHE')],
   never: () => new Promise(() => {}),
   throw: () => Promise.reject(new RangeError('planted')),
   exit: () => process.exit(),

@@ -6,7 +6,7 @@ import { Thread } from '../../../src/base/system/thread.ts'
 import type { Question } from './thread-program.ts'
 
 function threadOf(t: Test, data?: { idleMs: number }): Thread<Question, unknown> {
-  const unbundled = '../test/base/system/thread-program.js'
+  const unbundled = '../test/base/system/thread-program.ts'
   const thread = new Thread<Question, unknown>({ name: 'test', unbundled, data })
   t.teardown(() => thread.end())
   return thread

@@ -175,7 +175,7 @@ class TranscriptPlayer {
 
 const generationOf = ({ generationId }: { generationId: number }): number => generationId
 
-const folder = new URL('../../../../test/coordinator/group/transcripts/', import.meta.url)
+const folder = new URL('transcripts/', import.meta.url)
 
 for (const file of readdirSync(folder)) {
   t.test(file.replace('.txt', '').replaceAll('-', ' '), async (t) => {

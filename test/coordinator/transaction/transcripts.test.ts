@@ -10,7 +10,7 @@ import { TranscriptPlayer, type TranscriptTarget } from './transcript-player.ts'
  * Apache Kafka on 127.0.0.1 with transaction.abort.timed.out.transaction.cleanup.interval.ms=100, and set the
  * environment variable APACHE_KAFKA to that broker's port.
  */
-const folder = new URL('../../../../test/coordinator/transaction/transcripts/', import.meta.url)
+const folder = new URL('transcripts/', import.meta.url)
 const port = process.env.APACHE_KAFKA
 const CONFIG = { 'transaction.abort.timed.out.transaction.cleanup.interval.ms': 100 }
 

@@ -1,3 +1,4 @@
+// Needs: bundles
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -340,7 +341,7 @@ t.test('the program starts from a directory with a space and a percent sign in i
   writeFileSync(join(place, 'package.json'), '{ "type": "module" }')
   writeFileSync(
     join(place, 'dist', 'program', 'main.cjs'),
-    "module.exports = () => [() => process.stdout.write('found')]",
+    "module.exports = () => ({ 'src/entry/cli/main.ts': () => process.stdout.write('found') })",
   )
   t.equal(execFileSync(process.execPath, [join(place, 'bin', 'odradek.js')], { encoding: 'utf8' }), 'found')
 })

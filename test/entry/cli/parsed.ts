@@ -1,6 +1,6 @@
 import { prepareWords } from '../../../src/entry/cli/arguments.ts'
 import { createProgram } from '../../../src/entry/cli/program.ts'
-import { addAllCommands } from '../../../src/entry/cli/tools.ts'
+import { allCommands } from '../../../src/entry/cli/tools.ts'
 
 /**
  * This error is thrown on purpose once a command line has been parsed successfully. It keeps the command from running.
@@ -16,7 +16,7 @@ class Accepted extends Error {
 /** Returns the arguments that yargs parses from a command line, without running the command. */
 export async function parsed(line: readonly string[]): Promise<Readonly<Record<string, unknown>>> {
   try {
-    await createProgram(line, addAllCommands)
+    await createProgram(line, await allCommands(line))
       .middleware((args) => {
         throw new Accepted({ ...args })
       })
@@ -29,8 +29,9 @@ export async function parsed(line: readonly string[]): Promise<Readonly<Record<s
 }
 
 /** Returns the output of `--help`, with each option on a single line. */
-export const printed = (line: readonly string[], addCommands = addAllCommands): Promise<string> =>
-  new Promise((resolve, reject) => {
+export async function printed(line: readonly string[]): Promise<string> {
+  const addCommands = await allCommands(line)
+  return new Promise((resolve, reject) => {
     void createProgram(line, addCommands)
       .exitProcess(false)
       .wrap(null)
@@ -38,3 +39,4 @@ export const printed = (line: readonly string[], addCommands = addAllCommands): 
         error ? reject(error) : resolve(output),
       )
   })
+}

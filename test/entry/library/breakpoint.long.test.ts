@@ -1,9 +1,10 @@
+// Needs: own process
 // BREAKPOINT_SECONDS=75 stops for that long, also in the test's own code, and leaves all timeouts at their defaults.
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { Program } from '../../node/broker-process.ts'
 
-const PROGRAM = fileURLToPath(new URL('debugged-program.js', import.meta.url))
+const PROGRAM = fileURLToPath(new URL('debugged-program.ts', import.meta.url))
 const seconds = Number(process.env.BREAKPOINT_SECONDS)
 const [stopMs, limitMs] = seconds ? [seconds * 1000, 0] : [10_000, 8000]
 

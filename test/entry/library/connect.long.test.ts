@@ -1,3 +1,4 @@
+// Needs: own process
 import t from 'tap'
 import { connect, startBroker, startCluster, WaitTimeout } from '../../../src/index.ts'
 import { clientOf, QUICK, start } from '../../tools/controls/setup.ts'

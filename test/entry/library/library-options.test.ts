@@ -1,3 +1,4 @@
+// Needs: bundles
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// Needs: bundles, own process
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'

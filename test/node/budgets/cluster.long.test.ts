@@ -1,3 +1,4 @@
+// Needs: own process
 import t from 'tap'
 import { type StartedBroker, withBroker } from '../../../bench/child.ts'
 import { Connection } from '../../../bench/connection.ts'

@@ -122,6 +122,6 @@ t.test('in a cluster, each node serves a schema that another node has just regis
 })
 
 t.test('a broker without the schema registry option loads neither the registry code nor an HTTP server', async (t) => {
-  const loaded = await scriptsLoadedByBroker('entry/library/start-broker.js', 'await broker.reset()')
-  t.same(loaded.match(/(?<=\/dist\/src\/).*(?:registry|http\/server).*/g), ['registry/config.js'])
+  const loaded = await scriptsLoadedByBroker('entry/library/start-broker.ts', 'await broker.reset()')
+  t.same(loaded.match(/(?<=\/src\/).*(?:registry|http\/server).*/g), ['registry/config.ts'])
 })

@@ -129,7 +129,7 @@ t.test('the scratch buffer for decompression holds 8 MiB of output, and not one 
 t.test('decompressToScratch also decodes snappy and lz4 in a runtime that has no WebAssembly', async (t) => {
   const code = `
     delete globalThis.WebAssembly
-    const { compress, decompressToScratch } = await import('${new URL('../../../protocol/compression/index.js', import.meta.url)}')
+    const { compress, decompressToScratch } = await import('${new URL('../../../protocol/compression/index.ts', import.meta.url)}')
     console.log([${CODECS}].map((codec) => decompressToScratch(codec, compress(codec, Buffer.alloc(40, 'ab')))).join())`
   const output = execFileSync(process.execPath, ['--input-type=module', '-e', code], { encoding: 'utf8' })
   t.equal(output.trim(), ['ab'.repeat(20), 'ab'.repeat(20)].join())

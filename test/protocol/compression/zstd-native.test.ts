@@ -126,7 +126,7 @@ t.test('a kept encoder writes the same frames as a new one, whatever came before
 })
 
 t.test('zstd is still written if the private function of a stream is gone or does nothing', options, async (t) => {
-  const encoder = new URL('../../../protocol/compression/zstd-encoder.js', import.meta.url)
+  const encoder = new URL('../../../protocol/compression/zstd-encoder.ts', import.meta.url)
   for (const handle of ['undefined', '{ writeSync() {} }']) {
     const program = `import zlib from 'node:zlib'
       import { syncBuiltinESMExports } from 'node:module'

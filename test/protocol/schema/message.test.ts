@@ -174,8 +174,8 @@ t.test('the TypeScript types of a message are inferred from its definition', (t)
 
 t.test('messages are encoded by an interpreter if the runtime forbids code generation', (t) => {
   const script = `
-    const { ProduceRequest } = await import(${JSON.stringify(new URL('../../../protocol/api/00-produce.js', import.meta.url).href)})
-    const { Writer } = await import(${JSON.stringify(new URL('../../../protocol/wire/writer.js', import.meta.url).href)})
+    const { ProduceRequest } = await import(${JSON.stringify(new URL('../../../protocol/api/00-produce.ts', import.meta.url).href)})
+    const { Writer } = await import(${JSON.stringify(new URL('../../../protocol/wire/writer.ts', import.meta.url).href)})
     const writer = new Writer()
     ProduceRequest.encode(writer, 9, { acks: 1, timeoutMs: 2, topicData: [] })
     console.log(writer.finishContiguous().toString('hex'))`

@@ -1,3 +1,4 @@
+// Needs: own process
 import t from 'tap'
 import { record, startRegistry } from '../setup.ts'
 

@@ -1,4 +1,4 @@
-// These tests need the web console's page, which the build bundles into dist/program.
+// Needs: bundles
 import { once } from 'node:events'
 import { get } from 'node:http'
 import { get as getHttps } from 'node:https'

@@ -1,4 +1,4 @@
-// This test needs the web console's page, which the build bundles into dist/program.
+// Needs: bundles
 import t from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'

@@ -1,4 +1,4 @@
-// These tests need the web console's page, which the build bundles into dist/program.
+// Needs: bundles
 import { dirname, join } from 'node:path'
 import t from 'tap'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'

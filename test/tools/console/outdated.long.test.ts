@@ -1,3 +1,4 @@
+// Needs: own process
 // Each route that changes something either refuses a target that is no longer what the user has seen, or has a reason.
 import t from 'tap'
 import { createSystem } from '../../../src/base/system/create-system.ts'

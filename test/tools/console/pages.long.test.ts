@@ -1,4 +1,5 @@
-// These tests need the web console's page, which the build bundles into dist/program. The suite in compat/features/console tests
+// Needs: bundles
+// The suite in compat/features/console tests
 // the console in a browser.
 import t from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'

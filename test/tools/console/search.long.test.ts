@@ -1,4 +1,4 @@
-// These tests need the web console's page, which the build bundles into dist/program.
+// Needs: bundles
 import { deepStrictEqual } from 'node:assert'
 import fc from 'fast-check'
 import t from 'tap'

@@ -281,7 +281,7 @@ t.test('a wrong definition is refused before anything starts', async (t) => {
 t.test('a broker without formats loads no code for formats or for the records of definitions', async (t) => {
   const code =
     /defined-|topics-file|load-formats|records\/serdes|schema-(?:file|imports)\.|descriptor-set|protobuf|yaml/g
-  t.same((await scriptsLoadedByBroker('index.js', "await broker.topic('a').produce([{ value: 1 }])")).match(code), null)
+  t.same((await scriptsLoadedByBroker('index.ts', "await broker.topic('a').produce([{ value: 1 }])")).match(code), null)
   const defined = "await broker.topic({ name: 'a' }).produce([{ value: 1 }])"
-  t.same((await scriptsLoadedByBroker('index.js', defined)).match(code), ['defined-'])
+  t.same((await scriptsLoadedByBroker('index.ts', defined)).match(code), ['defined-'])
 })

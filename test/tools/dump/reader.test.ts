@@ -1,3 +1,4 @@
+// Needs: own process
 import {
   chmodSync,
   cpSync,

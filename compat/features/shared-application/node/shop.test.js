@@ -1,7 +1,7 @@
 // The tests of ../suites.js under node:test, with the broker and the shop in their process.
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, test } from 'node:test'
-import { startBroker, startCluster } from '../../../../dist/src/index.js'
+import { startBroker, startCluster } from '../../../../src/index.ts'
 
 const STAGES = [
   { name: 'checking', source: 'orders', target: 'accepted' },

@@ -23,8 +23,8 @@ const PAGES: Readonly<Record<string, string>> = {
   storage: 'recovery.md',
   scrub: 'recovery.md',
 }
-/** The package's root, as seen from the bundle and from this file's place in `dist`. */
-const ROOTS = ['../..', '../../../../..']
+/** The package's root, as seen from the bundle and from this file. */
+const ROOTS = ['../..', '../../../..']
 
 /** Returns the line of the help that names the page of a command. Only the npm package has the manual on disk. */
 export function manualLine(command: string): string {

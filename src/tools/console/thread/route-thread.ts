@@ -56,7 +56,7 @@ export class RouteThread {
       const lookup = schemas!()
       return Reflect.apply(lookup[method], lookup, args)
     }
-    this.#thread = new Thread({ name: 'console', unbundled: 'tools/console/thread/main.js', data, answer })
+    this.#thread = new Thread({ name: 'console', unbundled: 'tools/console/thread/main.ts', data, answer })
     this.#thread.start()
     this.#watchRoom()
   }

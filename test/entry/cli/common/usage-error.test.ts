@@ -1,6 +1,6 @@
 import t from 'tap'
 import { createProgram } from '../../../../src/entry/cli/program.ts'
-import { addAllCommands } from '../../../../src/entry/cli/tools.ts'
+import { allCommands } from '../../../../src/entry/cli/tools.ts'
 
 /**
  * Parses an invalid command line and returns its usage error. If the line is accepted by mistake, the command can do no
@@ -8,10 +8,8 @@ import { addAllCommands } from '../../../../src/entry/cli/tools.ts'
  */
 const refusal = async (line: string): Promise<string[]> => {
   try {
-    await createProgram(
-      line.split(' ').filter((word) => word !== ''),
-      addAllCommands,
-    )
+    const words = line.split(' ').filter((word) => word !== '')
+    await createProgram(words, await allCommands(words))
       .middleware((args) => {
         args.bootstrapServer = { servers: 'none', security: {}, timeoutMs: undefined }
       })
