@@ -1,8 +1,8 @@
-import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { spawnSync } from 'cross-spawn'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 
@@ -34,10 +34,6 @@ export function buildCommit(commit: string): BuiltCommit {
 }
 
 export function run(command: string, args: readonly string[], cwd: string): void {
-  const { status } = spawnSync(command, args, {
-    cwd,
-    stdio: ['ignore', 'ignore', 'inherit'],
-    shell: process.platform === 'win32',
-  })
+  const { status } = spawnSync(command, args, { cwd, stdio: ['ignore', 'ignore', 'inherit'] })
   if (status !== 0) throw new Error(`${[command, ...args].join(' ')} failed`)
 }

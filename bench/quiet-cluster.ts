@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { API_KEY } from '../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../protocol/errors.ts'
-import { groupBy } from '../src/base/group-by.ts'
 import { Connection } from './connection.ts'
 import { batchOf, PRODUCE_VERSION } from './workload.ts'
 
@@ -87,14 +86,14 @@ export class QuietCluster {
     await this.#poll(async () => {
       const led = (await this.#describe(names)).filter(({ leaderId }) => leaderId > 0)
       if (led.length < names.length * numPartitions) return false
-      const writes = [...groupBy(led, ({ leaderId }) => leaderId)].map(([id, own]) => this.#produce(id, own))
+      const writes = [...Map.groupBy(led, ({ leaderId }) => leaderId)].map(([id, own]) => this.#produce(id, own))
       return (await Promise.all(writes)).every((code) => code === ErrorCode.NONE)
     })
   }
 
   /** Returns the first error, if there is one. */
   async #produce(leaderId: number, partitions: readonly LedPartition[]): Promise<number> {
-    const topicData = [...groupBy(partitions, ({ topic }) => topic)].map(([name, own]) => ({
+    const topicData = [...Map.groupBy(partitions, ({ topic }) => topic)].map(([name, own]) => ({
       name,
       partitionData: own.map(({ index }) => ({ index, records: this.#records })),
     }))

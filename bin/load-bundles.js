@@ -23,7 +23,7 @@ const LOCAL_GLOBALS =
 function requireInContext(filename) {
   const { getBuiltinModule } = runInThisContext('process')
   const load = Module.createRequire(filename)
-  return (name) => (name === 'node:module' ? Module : (getBuiltinModule?.(name) ?? load(name)))
+  return (name) => (name === 'node:module' ? Module : (getBuiltinModule(name) ?? load(name)))
 }
 
 /**

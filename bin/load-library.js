@@ -1,4 +1,8 @@
 // Loads the bundled library.
+const { refusal } = require('./node-version.js')
+
+if (refusal !== undefined) throw Object.assign(new Error(refusal), { stack: refusal })
+
 const { existsSync } = require('node:fs')
 const { join } = require('node:path')
 const { runInThisContext } = require('node:vm')

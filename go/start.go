@@ -155,7 +155,11 @@ func launch(options []Option, logLine func(string)) (*Broker, error) {
 	broker, log := readUntilReady(lines)
 	limit.Stop()
 	if broker == nil {
-		return nil, fmt.Errorf("odradek did not start (%v): %s", command.Wait(), strings.TrimSpace(log))
+		log = strings.TrimSpace(log)
+		if strings.Contains(log, "libatomic.so") {
+			log += ". Install the package libatomic1, or libatomic on Fedora and RHEL."
+		}
+		return nil, fmt.Errorf("odradek did not start (%v): %s", command.Wait(), log)
 	}
 	broker.ofUse = ofUse
 	ended := make(chan struct{})

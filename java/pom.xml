@@ -4,7 +4,7 @@
   <groupId>odradek</groupId>
   <artifactId>odradek-junit</artifactId>
   <version>0.4.0</version>
-  <name>Odradek for JUnit 5</name>
+  <name>Odradek for JUnit</name>
   <description>Runs a Kafka-wire-compatible broker or cluster for a test class.</description>
   <licenses>
     <license>
@@ -23,7 +23,7 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
-      <version>5.14.5</version>
+      <version>6.1.3</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -53,7 +53,7 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
-      <version>3.9.2</version>
+      <version>4.4.0</version>
       <scope>provided</scope>
       <exclusions>
         <exclusion>

@@ -1,4 +1,3 @@
-import { createRequire } from 'node:module'
 import * as zlib from 'node:zlib'
 import plainCrc32 from 'crc-32'
 import plainCrc32c from 'crc-32/crc32c.js'
@@ -10,43 +9,10 @@ const NATIVE_FROM_BYTES = 400
  * From this size on, it is faster to compute a checksum in two steps: `Crc32cFolder` reduces the input to a short
  * buffer that yields the same CRC-32C, and only that buffer is checksummed.
  */
-const SHORTEN_FROM_BYTES = 32 * 1024
-/**
- * The native checksum package is loaded only after the process has checksummed this many bytes. For fewer bytes,
- * computing the checksums in JavaScript takes less time than loading the package.
- */
-const LOAD_NATIVE_AFTER_BYTES = 64 * 1024
+const SHORTEN_FROM_BYTES = 12 * 1024
 
-/**
- * A function that adds `bytes` to a running checksum. `sofar` is the checksum of the preceding bytes, or 0 if there are
- * none. The result may be signed or unsigned.
- */
-type Checksum = (bytes: Uint8Array, sofar: number) => number
-
-interface NativeChecksums {
-  crc32c: Checksum
-  crc32: Checksum
-}
-
-let native: NativeChecksums | null | undefined
-let bytesWithoutNative = 0
-
-/**
- * Loads the native checksum package once the process has checksummed enough bytes to justify the load time. This keeps
- * start-up and small tests fast. Returns null until then, and on platforms without a binary.
- */
-function nativeChecksums({ length }: Buffer): NativeChecksums | null {
-  if (native === undefined) {
-    bytesWithoutNative += length
-    if (bytesWithoutNative < LOAD_NATIVE_AFTER_BYTES) return null
-    try {
-      native = createRequire(import.meta.url)('@node-rs/crc32') as NativeChecksums
-    } catch {
-      native = null
-    }
-  }
-  return native
-}
+/** Node has `crc32c` from 26.14 on, and Bun and Deno lack it. It refuses a signed `sofar`. */
+const nativeCrc32c = () => (zlib as { crc32c?: typeof zlib.crc32 }).crc32c
 
 let folder: Crc32cFolder | null | undefined
 
@@ -74,8 +40,8 @@ export function crc32c(buffer: Buffer, start = 0, end = buffer.length, sofar = 0
   const bytes = start === 0 && end === buffer.length ? buffer : buffer.subarray(start, end)
   const shortened = bytes.length >= SHORTEN_FROM_BYTES ? crc32cFolder()?.shorten(bytes, sofar) : undefined
   if (shortened !== undefined) return crc32c(shortened, 0, shortened.length, 0xffffffff)
-  const checksums = bytes.length >= NATIVE_FROM_BYTES ? nativeChecksums(bytes) : null
-  return (checksums === null ? plainCrc32c.buf(bytes, sofar) : checksums.crc32c(bytes, sofar)) >>> 0
+  const native = bytes.length >= NATIVE_FROM_BYTES ? nativeCrc32c() : undefined
+  return native === undefined ? plainCrc32c.buf(bytes, sofar) >>> 0 : native(bytes, sofar >>> 0)
 }
 
 /**
@@ -94,11 +60,5 @@ export function crc32cOf(buffers: readonly Buffer[], sofar = 0): number {
  */
 export function crc32(buffer: Buffer, start = 0, end = buffer.length, sofar = 0): number {
   const bytes = start === 0 && end === buffer.length ? buffer : buffer.subarray(start, end)
-  if (bytes.length >= NATIVE_FROM_BYTES) {
-    const zlibCrc32 = (zlib as { crc32?: Checksum }).crc32
-    if (zlibCrc32 !== undefined) return zlibCrc32(bytes, sofar) >>> 0
-    const checksums = nativeChecksums(bytes)
-    if (checksums !== null) return checksums.crc32(bytes, sofar) >>> 0
-  }
-  return plainCrc32.buf(bytes, sofar) >>> 0
+  return bytes.length >= NATIVE_FROM_BYTES ? zlib.crc32(bytes, sofar >>> 0) : plainCrc32.buf(bytes, sofar) >>> 0
 }

@@ -30,7 +30,7 @@ interface Folding {
 
 /**
  * Speeds up CRC-32C by reducing a large buffer to a short one, from which the same checksum can be computed. This takes
- * about 40% less time than checksumming the whole buffer with the native package (ADR 18).
+ * less time than checksumming the whole buffer natively (ADR 18).
  */
 export class Crc32cFolder {
   readonly #fold: Folding['fold']

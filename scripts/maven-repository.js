@@ -1,11 +1,12 @@
 // `npm run maven-repository -- FOLDER`: puts the jars for JUnit into a folder that Maven and Gradle read as a repository,
 // in place of those of other builds. They get the version of the build, since Maven never fetches a version twice.
-import { execFileSync } from 'node:child_process'
+
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { sourceVersion } from './build-version.js'
 import { aboutPlatformJar, pom } from './executable/platform-jar.js'
+import { runScript } from './run-script.js'
 
 const EXTENSION = 'odradek-junit'
 const version = sourceVersion()
@@ -21,7 +22,7 @@ function platformJars() {
 }
 
 function buildExtension() {
-  execFileSync('mvn', ['-q', '-B', '-f', 'java', 'package'], { stdio: 'inherit', shell: process.platform === 'win32' })
+  runScript('mvn', ['-q', '-B', '-f', 'java', 'package'], { stdio: 'inherit' })
   return `java/target/${EXTENSION}-${release}.jar`
 }
 

@@ -9,6 +9,7 @@ import { join, resolve } from 'node:path'
 import './prepare.js'
 import { builtVersion } from './build-version.js'
 import { repositoryUrl } from './repository.js'
+import { runScript } from './run-script.js'
 import { buildWheel } from './wheel.js'
 
 const OUT = resolve('dist/release')
@@ -46,10 +47,9 @@ function stage() {
 
 /** Returns the path of the tarball. */
 function pack() {
-  const name = execFileSync('npm', ['pack', '--silent', '--pack-destination', '..'], {
+  const name = runScript('npm', ['pack', '--silent', '--pack-destination', '..'], {
     cwd: STAGE,
     encoding: 'utf8',
-    shell: process.platform === 'win32',
   })
   return join(OUT, name.trim())
 }

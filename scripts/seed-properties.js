@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { PROPERTY_SEED } from '../test/property-seed.ts'
 
 fc.configureGlobal({ seed: PROPERTY_SEED })

@@ -23,9 +23,9 @@ const lazyPackages: Record<string, () => object> = Object.assign(
 t.test('scripts/lazy-packages.js lists each devDependency that the source loads at run time', async (t) => {
   // The search below would find these names in the source, but they need no entry in scripts/lazy-packages.js:
   // - "lz4" and "kafkajs" occur only as a codec name and a client name. The packages are not loaded.
-  // - cross-spawn and prom-client are bundled with the code that imports them.
+  // - cross-spawn and @prometheus-io/client are bundled with the code that imports them.
   // - fs-native-extensions has no JavaScript that the program uses. The build ships its native binaries separately.
-  const notLazy = ['lz4', 'kafkajs', 'cross-spawn', 'prom-client', 'fs-native-extensions']
+  const notLazy = ['lz4', 'kafkajs', 'cross-spawn', '@prometheus-io/client', 'fs-native-extensions']
   const names = Object.keys(manifest.devDependencies).filter((name) => !notLazy.includes(name))
   const named = new RegExp(`(?<!from |typeof import\\()['\`]((?:${names.join('|')})(?:/[\\w./-]+)?)(?:'|\\$\\{)`, 'g')
   const sources = [...filesIn('protocol', '.ts'), ...filesIn('src', '.ts')]
@@ -56,7 +56,16 @@ t.test('THIRD-PARTY-LICENSES.txt has the licences of the bundled npm packages an
   const licenses = read('dist/program/THIRD-PARTY-LICENSES.txt')
   const listed = [...licenses.matchAll(/^={80}\n(\S+) \d.*\n={80}$/gm)].map(([, name]) => name)
   const lazy = Object.keys(lazyPackages).map((name) => /^(@[^/]+\/)?[^/]+/.exec(name)![0])
-  for (const name of new Set([...lazy, 'crc-32', 'fast-uri', 'jose', 'preact', 'prom-client', 'yargs', 'yargs-parser']))
+  for (const name of new Set([
+    ...lazy,
+    'crc-32',
+    'fast-uri',
+    'jose',
+    'preact',
+    '@prometheus-io/client',
+    'yargs',
+    'yargs-parser',
+  ]))
     t.ok(listed.includes(name), name)
   t.notOk(listed.includes('tap'), 'a package that is not bundled is not listed')
   t.ok(licenses.includes(read('node_modules/ajv/LICENSE').trim()), 'a licence file is copied whole')

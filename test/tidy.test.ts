@@ -320,6 +320,12 @@ t.test('no source files import values from each other in a circle', async (t) =>
   t.not(largestCircleIn('src/tools/records/').length, 0, 'a circle through types is found')
 })
 
+t.test('each property is awaited, since it would otherwise pass whatever it finds', async (t) => {
+  const tests = readdirSync('test', { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'))
+  const isFloating = (name: string) => /(?<!await |await t\.resolves\(\s*)fc\.assert\(/.test(read(`test/${name}`))
+  t.same(tests.filter(isFloating), [])
+})
+
 t.test('only one source file generates code at run time with the Function constructor', async (t) => {
   const generating = sources.filter((path) => generatesCode(read(path)))
   t.same(generating, ['protocol/schema/compile.ts'])

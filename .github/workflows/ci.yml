@@ -66,7 +66,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        node: ['20.19', latest]
+        node: ['26.0', latest]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:

@@ -51,7 +51,7 @@ async function firstRequestsInTurns({ rounds }: Settings): Promise<Figures[][]> 
 
 function smallTestInTurns({ rounds }: Settings, variant: 'defaults' | 'tuned'): Promise<Figures[][]> {
   const program = fileURLToPath(new URL('small-test.ts', import.meta.url))
-  // The program runs with --no-warnings, because on Node 24 kafkajs causes a warning about a negative timeout.
+  // The program runs with --no-warnings, because kafkajs causes a warning about a negative timeout.
   const timesOf = (args: readonly string[]): [number, number] =>
     JSON.parse(execFileSync(process.execPath, ['--no-warnings', program, variant, ...args], { encoding: 'utf8' }))
   return inTurns([[], [buildKfake()]], ROUNDS_FACTOR * rounds, async (args) => {

@@ -1,5 +1,4 @@
 import { MIB } from '../../src/base/byte-size.ts'
-import { groupBy } from '../../src/base/group-by.ts'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { PROGRAM, Program, ready } from '../../test/node/broker-process.ts'
 import { COMBINED, Nodes } from '../../test/soak/nodes.ts'
@@ -77,7 +76,7 @@ function summaryOf(nodes: readonly Counts[], writes: number): object {
 
 function topOf(samples: readonly [string, number][], writes: number): object {
   const sums = Array.from(
-    groupBy(samples, ([name]) => name),
+    Map.groupBy(samples, ([name]) => name),
     ([name, own]) => [name, Math.round(own.reduce((sum, [, bytes]) => sum + bytes, 0) / writes)] as const,
   )
   return Object.fromEntries(sums.sort(([, one], [, other]) => other - one).slice(0, TOP_FUNCTIONS))

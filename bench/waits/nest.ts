@@ -8,7 +8,7 @@ import type { Stage } from './stage.ts'
 const PROJECT = join(ROOT, 'compat/features/waits/target/nest')
 const PACKAGES = [
   ...['cli@11.0.10', 'common@11.1.6', 'core@11.1.6', 'microservices@11.1.6'].map((name) => `@nestjs/${name}`),
-  ...['@types/node@20.19.0', 'kafkajs@2.2.4', 'reflect-metadata@0.2.2', 'rxjs@7.8.2'],
+  ...['@types/node@26', 'kafkajs@2.2.4', 'reflect-metadata@0.2.2', 'rxjs@7.8.2'],
 ]
 const COMPILER = {
   module: 'commonjs',

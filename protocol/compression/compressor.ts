@@ -7,7 +7,7 @@ const SHORT_BYTES = 64
 /** Data is compressed in parts of this size, which is a multiple of the block sizes of snappy and LZ4. */
 const PART_BYTES = 256 * 1024
 /**
- * Up to this size, zstd gets all the input at once. Larger input is compressed in steps, or with gzip where Node cannot do
+ * Up to this size, zstd gets all the input at once. Larger input is compressed in steps, or with gzip where the runtime cannot do
  * that. Splitting a batch into several frames is not an option, because some clients read only the first frame.
  */
 const MAX_ZSTD_BYTES = 8 * 1024 * 1024

@@ -1,5 +1,4 @@
-// This file decompresses a single zstd frame with the native libzstd in `node:zlib`, which exists from Node 22.15 on
-// (ADR 22).
+// This file decompresses a single zstd frame with the native libzstd in `node:zlib` (ADR 22).
 import * as zlib from 'node:zlib'
 import { type ZlibStream, zlibStream } from './zlib-stream.ts'
 import { INPUT_BYTES, isOneFrame, KEEP_MEMORY_BYTES, outputBytesAt, PIECE_BYTES } from './zstd-frame.ts'

@@ -1,4 +1,4 @@
-// Writes one zstd frame in steps, with the libzstd of `node:zlib`, which exists from Node 22.15 on (ADR 22).
+// Writes one zstd frame in steps, with the libzstd of `node:zlib` (ADR 22).
 import * as zlib from 'node:zlib'
 import { type ZlibStream, zlibStream } from './zlib-stream.ts'
 import { wasmPieces } from './zstd-decoder.ts'

@@ -1,7 +1,7 @@
 import { crc32, crc32c } from '../checksum.ts'
 import type { Magic } from '../compression/codec.ts'
 import { corrupt } from './failures.ts'
-import { type Int64, readInt16, readInt32, readInt64, writeInt32, writeInt64 } from './integers.ts'
+import { type Int64, readInt64, writeInt64 } from './integers.ts'
 
 /** The combined size of the offset field and the size field, with which every batch and legacy message begins. */
 export const LOG_OVERHEAD = 12
@@ -122,7 +122,7 @@ export class BatchView {
   }
 
   get partitionLeaderEpoch(): number {
-    return this.magic === 2 ? readInt32(this.buffer, this.start + BatchField.PARTITION_LEADER_EPOCH) : NO_LEADER_EPOCH
+    return this.magic === 2 ? this.buffer.readInt32BE(this.start + BatchField.PARTITION_LEADER_EPOCH) : NO_LEADER_EPOCH
   }
 
   get crc(): number {
@@ -130,7 +130,7 @@ export class BatchView {
   }
 
   get attributes(): number {
-    if (this.magic === 2) return readInt16(this.buffer, this.start + BatchField.ATTRIBUTES)
+    if (this.magic === 2) return this.buffer.readInt16BE(this.start + BatchField.ATTRIBUTES)
     return this.buffer[this.start + MessageField.ATTRIBUTES]!
   }
 
@@ -168,7 +168,7 @@ export class BatchView {
   }
 
   get lastOffsetDelta(): number {
-    return this.magic === 2 ? readInt32(this.buffer, this.start + BatchField.LAST_OFFSET_DELTA) : 0
+    return this.magic === 2 ? this.buffer.readInt32BE(this.start + BatchField.LAST_OFFSET_DELTA) : 0
   }
 
   /**
@@ -206,11 +206,11 @@ export class BatchView {
   }
 
   get producerEpoch(): number {
-    return this.magic === 2 ? readInt16(this.buffer, this.start + BatchField.PRODUCER_EPOCH) : NO_PRODUCER_EPOCH
+    return this.magic === 2 ? this.buffer.readInt16BE(this.start + BatchField.PRODUCER_EPOCH) : NO_PRODUCER_EPOCH
   }
 
   get baseSequence(): number {
-    return this.magic === 2 ? readInt32(this.buffer, this.start + BatchField.BASE_SEQUENCE) : NO_SEQUENCE
+    return this.magic === 2 ? this.buffer.readInt32BE(this.start + BatchField.BASE_SEQUENCE) : NO_SEQUENCE
   }
 
   get lastSequence(): number {
@@ -220,7 +220,7 @@ export class BatchView {
 
   /** The number of records that the header declares, or -1 for a compressed legacy message. */
   get recordCount(): number {
-    if (this.magic === 2) return readInt32(this.buffer, this.start + BatchField.RECORD_COUNT)
+    if (this.magic === 2) return this.buffer.readInt32BE(this.start + BatchField.RECORD_COUNT)
     return this.isCompressed ? -1 : 1
   }
 
@@ -241,7 +241,7 @@ export class BatchView {
 
   /** Sets the leader epoch of a v2 batch. The checksum stays valid, because it does not cover this field. */
   setPartitionLeaderEpoch(epoch: number): void {
-    writeInt32(this.buffer, epoch, this.start + BatchField.PARTITION_LEADER_EPOCH)
+    this.buffer.writeInt32BE(epoch, this.start + BatchField.PARTITION_LEADER_EPOCH)
   }
 
   /**
@@ -264,7 +264,7 @@ export class BatchView {
     this.buffer.writeInt16BE(attributes, this.start + BatchField.ATTRIBUTES)
     writeInt64(this.buffer, NO_PRODUCER_ID, this.start + BatchField.PRODUCER_ID)
     this.buffer.writeInt16BE(NO_PRODUCER_EPOCH, this.start + BatchField.PRODUCER_EPOCH)
-    writeInt32(this.buffer, NO_SEQUENCE, this.start + BatchField.BASE_SEQUENCE)
+    this.buffer.writeInt32BE(NO_SEQUENCE, this.start + BatchField.BASE_SEQUENCE)
     writeBatchCrc(this.buffer, this.start, this.end)
   }
 
@@ -291,7 +291,7 @@ export function writeBatchCrc(buffer: Buffer, start: number, end: number): void 
  * @throws ProtocolError CORRUPT_MESSAGE for an invalid size or magic
  */
 export function claimedBatchSize(buffer: Buffer, at: number): number {
-  const size = readInt32(buffer, at + BatchField.LENGTH)
+  const size = buffer.readInt32BE(at + BatchField.LENGTH)
   const magic = buffer[at + BatchField.MAGIC]!
   if (magic > 2) throw corrupt(`unknown record format (magic) ${magic}`)
   const least = magic === 2 ? BATCH_OVERHEAD - LOG_OVERHEAD : MESSAGE_OVERHEAD[magic as 0 | 1]
@@ -308,8 +308,8 @@ export function claimedBatchSize(buffer: Buffer, at: number): number {
 export function wholeBatchSize(buffer: Buffer, at: number, end = buffer.length): number {
   const rest = end - at
   if (rest < LOG_OVERHEAD) return 0
-  if (readInt32(buffer, at + BatchField.LENGTH) < MESSAGE_OVERHEAD[0]) {
-    throw corrupt(`an entry with an invalid size of ${readInt32(buffer, at + BatchField.LENGTH)} bytes`)
+  if (buffer.readInt32BE(at + BatchField.LENGTH) < MESSAGE_OVERHEAD[0]) {
+    throw corrupt(`an entry with an invalid size of ${buffer.readInt32BE(at + BatchField.LENGTH)} bytes`)
   }
   if (rest < HEADER_UP_TO_MAGIC) return 0
   const size = claimedBatchSize(buffer, at)

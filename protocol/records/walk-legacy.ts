@@ -12,7 +12,6 @@ import {
   TimestampType,
 } from './batch.ts'
 import { corrupt, invalidRecord, keyTooLarge } from './failures.ts'
-import { readInt32 } from './integers.ts'
 import { type ByteSink, PieceInput } from './piece-input.ts'
 import { RecordView, type RecordVisitor } from './record-view.ts'
 
@@ -52,8 +51,8 @@ const keyLengthAt = (magic: number): number => LOG_OVERHEAD + MESSAGE_OVERHEAD[m
 
 function wrappedBytes({ bytes, magic }: BatchView): Buffer {
   const keyAt = keyLengthAt(magic) + LENGTH_BYTES
-  const valueAt = keyAt + Math.max(readInt32(bytes, keyAt - LENGTH_BYTES), 0) + LENGTH_BYTES
-  const length = valueAt > bytes.length ? -1 : readInt32(bytes, valueAt - LENGTH_BYTES)
+  const valueAt = keyAt + Math.max(bytes.readInt32BE(keyAt - LENGTH_BYTES), 0) + LENGTH_BYTES
+  const length = valueAt > bytes.length ? -1 : bytes.readInt32BE(valueAt - LENGTH_BYTES)
   if (length < 0 || valueAt + length > bytes.length) throw invalidRecord('a compressed message without a whole value')
   return bytes.subarray(valueAt, valueAt + length)
 }
@@ -105,7 +104,7 @@ class MessageWalk implements ByteSink {
     const found = buffer[at + MessageField.MAGIC]
     if (found !== magic) throw invalidRecord(`a compressed message of magic ${magic} contains one of magic ${found}`)
     if (this.#input.available < keyAt) throw invalidRecord('truncated message')
-    const length = Math.max(readInt32(buffer, at + keyAt - LENGTH_BYTES), 0)
+    const length = Math.max(buffer.readInt32BE(at + keyAt - LENGTH_BYTES), 0)
     if (keyAt + length + LENGTH_BYTES > size) throw invalidRecord(`a key of ${length} bytes in a message of ${size}`)
     if (this.#verify && length > REQUEST_LIMITS.compressedKeyBytes)
       throw keyTooLarge(length, REQUEST_LIMITS.compressedKeyBytes)
@@ -126,10 +125,10 @@ class MessageWalk implements ByteSink {
     record.isStamped = dated.timestampType === TimestampType.LOG_APPEND_TIME
     record.index++
     record.offset = message.baseOffset
-    record.keyBytes = readInt32(buffer, at + keyAt - LENGTH_BYTES) < 0 ? null : buffer
+    record.keyBytes = buffer.readInt32BE(at + keyAt - LENGTH_BYTES) < 0 ? null : buffer
     record.keyStart = at + keyAt
     record.keyEnd = cursor.at - LENGTH_BYTES
-    record.valueLength = readInt32(buffer, record.keyEnd)
+    record.valueLength = buffer.readInt32BE(record.keyEnd)
     record.size = message.sizeInBytes - LOG_OVERHEAD
     record.restBytes = Math.max(record.valueLength, 0) + NO_HEADERS.length
     record.sink = undefined

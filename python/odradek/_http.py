@@ -1,3 +1,5 @@
+__lazy_modules__ = ["http.client"]
+
 import json
 from collections.abc import Callable
 from contextlib import closing

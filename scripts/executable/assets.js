@@ -14,7 +14,7 @@ const THREAD = /^dist\/program\/[^/]+-thread\.cjs$/
 
 /** Returns a file of src/entry/executable with all that it imports as one CommonJS script. */
 function script(name) {
-  const options = { bundle: true, write: false, platform: 'node', format: 'cjs', target: 'node24' }
+  const options = { bundle: true, write: false, platform: 'node', format: 'cjs', target: 'node26' }
   return Buffer.from(
     buildSync({ ...options, entryPoints: [`src/entry/executable/${name}.ts`] }).outputFiles[0].contents,
   )

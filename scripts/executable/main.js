@@ -1,17 +1,12 @@
 // `npm run executable [-- TARGET] [--jar]`: makes dist/release/odradek-VERSION-TARGET, one file that contains Node and the
 // built program. The default target is this machine. With --jar it also makes the jar that carries the file for JUnit.
 import { execFileSync } from 'node:child_process'
-import { chmodSync, copyFileSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { inject } from 'postject'
 import { writeAssets } from './assets.js'
 import { writePlatformJar } from './platform-jar.js'
 import { hostTarget, nodeFor, TARGETS } from './targets.js'
-
-/** The names under which Node looks for an embedded program; see "Single executable applications" in its manual. */
-const RESOURCE = 'NODE_SEA_BLOB'
-const INJECTION = { sentinelFuse: 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2', machoSegmentName: 'NODE_SEA' }
 
 function chosenTarget(name) {
   const names = TARGETS.map((target) => target.name).join(', ')
@@ -33,18 +28,14 @@ async function build() {
   rmSync(stage, { recursive: true, force: true })
   mkdirSync(stage, { recursive: true })
 
-  const config = { ...writeAssets(target, stage, version, node.license), output: 'blob' }
-  writeFileSync(join(stage, 'sea.json'), JSON.stringify({ ...config, disableExperimentalSEAWarning: true }))
-  // Only the same version of Node can read the blob, but on any platform.
-  execFileSync(nodeFor(hostTarget).program, ['--experimental-sea-config', 'sea.json'], { cwd: stage, stdio: 'pipe' })
-
   const partial = join(stage, `node${target.extension}`)
-  copyFileSync(node.program, partial)
+  const config = { ...writeAssets(target, stage, version, node.license), executable: node.program, output: partial }
+  writeFileSync(join(stage, 'sea.json'), JSON.stringify({ ...config, disableExperimentalSEAWarning: true }))
+  // Only the same version of Node can read what is embedded, but on any platform.
+  execFileSync(nodeFor(hostTarget).program, ['--build-sea', 'sea.json'], { cwd: stage, stdio: 'pipe' })
   chmodSync(partial, 0o755)
   // macOS runs no file whose signature is broken or missing. A signature without an identity is enough.
-  if (target.platform === 'darwin') execFileSync('codesign', ['--remove-signature', partial])
-  await inject(partial, RESOURCE, readFileSync(join(stage, 'blob')), INJECTION)
-  if (target.platform === 'darwin') execFileSync('codesign', ['--sign', '-', partial])
+  if (target.platform === 'darwin') execFileSync('codesign', ['--force', '--sign', '-', partial])
 
   mkdirSync('dist/release', { recursive: true })
   const released = resolve(`dist/release/odradek-${version}-${target.name}`)

@@ -2,12 +2,10 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { runScript } from '../run-script.js'
 
-/**
- * The release workflow reads this version, and installs it from Node's makers. Their builds of Node 26 for Linux need
- * libatomic, which slim systems lack.
- */
-const NODE_VERSION = '24.24.0'
+/** The release workflow reads this version, and installs it from Node's makers. */
+const NODE_VERSION = '26.15.0'
 const SYSTEMS = { linux: 'linux', macos: 'darwin', windows: 'win32' }
 const DOWNLOADS = resolve('dist/node')
 
@@ -25,7 +23,7 @@ export const hostTarget = TARGETS.find(({ platform, arch }) => platform === proc
 
 /** Runs npm in a folder, and returns its output. */
 export function npm(args, cwd) {
-  return execFileSync('npm', args, { cwd, encoding: 'utf8', shell: process.platform === 'win32' }).trim()
+  return runScript('npm', args, { cwd, encoding: 'utf8' }).trim()
 }
 
 /**

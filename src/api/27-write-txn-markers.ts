@@ -17,7 +17,6 @@ import { WriteTxnMarkersRequest, WriteTxnMarkersResponse } from '../../protocol/
 import { ErrorCode } from '../../protocol/errors.ts'
 import { buildMarker } from '../../protocol/records/control.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
-import { groupBy } from '../base/group-by.ts'
 import { demand, mayOnCluster } from './authorize.ts'
 import { handlerFor } from './handler.ts'
 import { GROUP_METADATA_TOPIC } from './internal-topics.ts'
@@ -45,7 +44,7 @@ export const writeTxnMarkers = (services: Services) =>
       if (!mayOnCluster(services, context, 'ALTER')) demand(services, context, 'CLUSTER_ACTION', 'CLUSTER')
       const results = await Promise.all(markers.map((marker) => write(services, marker)))
       // The results are grouped by producer id, because transaction coordinators expect one response entry for each id.
-      const byProducer = groupBy(results, (_, index) => markers[index]!.producerId)
+      const byProducer = Map.groupBy(results, (_, index) => markers[index]!.producerId)
       return { markers: [...byProducer].map(([producerId, same]) => ({ producerId, topics: topicsOf(same.flat()) })) }
     },
 

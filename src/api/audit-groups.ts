@@ -2,7 +2,6 @@
 import type { LeaveGroupRequest, LeaveGroupResponse } from '../../protocol/api/13-leave-group.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { shortened } from '../base/bounded.ts'
-import { groupBy } from '../base/group-by.ts'
 import { LineLimit } from '../base/line-limit.ts'
 import { type ClientConnection, hasSocket } from '../base/request.ts'
 import { CLI_CLIENT_ID, CONSOLE_CLIENT_ID } from '../clients/identity.ts'
@@ -77,7 +76,7 @@ export function offsetsAudit(
   return (changes: readonly OffsetChange[]): void => {
     const wasOf = ({ topic, partition }: OffsetChange) => before.get(`${topic} ${partition}`)
     const real = changes.filter((change) => wasOf(change) !== change.offset)
-    for (const [topic, same] of groupBy(real, ({ topic }) => topic)) {
+    for (const [topic, same] of Map.groupBy(real, ({ topic }) => topic)) {
       if (!mayLog()) return
       const offsets = same.map((one) => `${one.partition}:${wasOf(one) ?? 'none'}->${one.offset ?? 'none'}`).join()
       logger.info(message, { group: groupId, topic, offsets, ...senderOf(context) })

@@ -3,7 +3,6 @@ import type { DeleteAclsRequest, DeleteAclsResponse } from '../../protocol/api/3
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
 import { parseAddressRange } from '../base/address-range.ts'
-import { groupBy } from '../base/group-by.ts'
 import { randomUuid } from '../base/random.ts'
 import {
   ACL_CODES,
@@ -151,7 +150,7 @@ function aclLookup(image: MetadataImage): (filter: AclFilter) => readonly AclEnt
   const withAnyName = ({ principal }: AclFilter): readonly AclEntry[] => {
     all ??= [...aclsOf(image)]
     if (principal === null) return all
-    byPrincipal ??= groupBy(all, (acl) => acl.principal)
+    byPrincipal ??= Map.groupBy(all, (acl) => acl.principal)
     return byPrincipal.get(principal) ?? []
   }
   let comparisons = 0

@@ -6,7 +6,6 @@ import {
 } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
-import { groupBy } from '../base/group-by.ts'
 import { CORDONED_LOG_DIRS, itemsOf } from '../metadata/broker-values.ts'
 import { METADATA_VERSION } from '../metadata/features.ts'
 import { type MetadataImage, RESOURCE, resourceKey } from '../metadata/image.ts'
@@ -79,7 +78,7 @@ function decide<R extends Resource>(
   responses: (Resource & { errorCode: ErrorCode; errorMessage: string | null })[]
 }> {
   const records: MetadataRecord[] = []
-  const byKey = groupBy(resources, ({ resourceType, resourceName }) => resourceKey(resourceType, resourceName))
+  const byKey = Map.groupBy(resources, ({ resourceType, resourceName }) => resourceKey(resourceType, resourceName))
   const responses = [...byKey.values()].map((same) => {
     const resource = same[0]!
     const { resourceType, resourceName } = resource

@@ -1,7 +1,6 @@
 import type { AlterClientQuotasRequest, AlterClientQuotasResponse } from '../../protocol/api/49-alter-client-quotas.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
-import { groupBy } from '../base/group-by.ts'
 import { QUOTA_ENTITY, type QuotaEntity, quotaEntityOf, quotaEntityParts, quotaKey } from '../metadata/client-quotas.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { record } from '../metadata/record.ts'
@@ -32,7 +31,7 @@ export function alterClientQuotas(
   image: MetadataImage,
   { entries, validateOnly }: AlterClientQuotasRequest,
 ): Decision<Response> {
-  const byKey = groupBy(entries, ({ entity }) => quotaKey(quotaEntityOf(entity)))
+  const byKey = Map.groupBy(entries, ({ entity }) => quotaKey(quotaEntityOf(entity)))
   const records: MetadataRecord[] = []
   const answers = [...byKey.values()].map((same) => {
     const decided = same.length > 1 ? duplicate : alterEntity(image, same[0]!)

@@ -1,7 +1,6 @@
 import type { CreatePartitionsRequest, CreatePartitionsResponse } from '../../protocol/api/37-create-partitions.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
-import { groupBy } from '../base/group-by.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
 import { partitionRecord } from '../metadata/image-records.ts'
 import { REMOTE_METADATA_TOPIC } from '../metadata/topic-names.ts'
@@ -21,7 +20,7 @@ export function createPartitions(
 ): Decision<Response> {
   const records: MetadataRecord[] = []
   const room = new ReplicaRoom(image)
-  const results = [...groupBy(request.topics, ({ name }) => name).values()].map((same) => {
+  const results = [...Map.groupBy(request.topics, ({ name }) => name).values()].map((same) => {
     const topic = same[0]!
     const added =
       same.length > 1

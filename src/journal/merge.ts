@@ -1,5 +1,4 @@
 import type { Entry, JournalPage } from '../../protocol/journal.ts'
-import { groupBy } from '../base/group-by.ts'
 import type { ClusterEvent } from './events.ts'
 
 /** An entry stops growing after this pause, or at this age. */
@@ -126,7 +125,7 @@ export class JournalMerge {
 
 /** Returns a test for the writes whose records one of `runs` has read. They must not wait while that read goes ahead. */
 function readBy(runs: readonly Item[]): (item: Item) => boolean {
-  const reads = groupBy(
+  const reads = Map.groupBy(
     runs.filter((run) => run.kind === 'received'),
     ({ topic, partition }) => `${topic} ${partition}`,
   )

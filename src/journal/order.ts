@@ -1,5 +1,4 @@
 import type { OfPartition } from '../../protocol/journal.ts'
-import { groupBy } from '../base/group-by.ts'
 import type { ClusterEvent } from './events.ts'
 
 type Read = ClusterEvent<'received'>
@@ -18,7 +17,7 @@ const includes = (read: Read, write: Write | undefined): write is Write =>
  * offsets that were written later. It is split where its group has committed meanwhile.
  */
 export function* writesFirst(events: readonly ClusterEvent[]): Generator<ClusterEvent> {
-  const comingWrites = groupBy(events.filter(isWrite).reverse(), keyOf)
+  const comingWrites = Map.groupBy(events.filter(isWrite).reverse(), keyOf)
   const heldReads = new Map<string, Read[]>()
   for (const event of events) {
     if (!isWrite(event) && event.kind !== 'received' && event.kind !== 'committed') {

@@ -1,4 +1,3 @@
-import { groupBy } from '../base/group-by.ts'
 import type { Logger } from '../base/logger.ts'
 import { lacksCleanReplica } from '../controller/partition-change.ts'
 import { LEADER_RECOVERY, NO_LEADER, type PartitionImage } from '../metadata/image.ts'
@@ -31,7 +30,7 @@ export class LeaderChanges {
   }
 
   write(logger: Logger): void {
-    const elections = groupBy(this.#unclean.splice(0), ({ leader, others }) => `${leader} ${others}`)
+    const elections = Map.groupBy(this.#unclean.splice(0), ({ leader, others }) => `${leader} ${others}`)
     for (const same of elections.values()) {
       const { leader, others } = same[0]!
       logger.warn(
@@ -39,7 +38,7 @@ export class LeaderChanges {
           `but was not in the ISR; records that only broker ${others.join(' or ')} has are lost, even if they were acknowledged`,
       )
     }
-    for (const [leader, changes] of groupBy([...this.#changes], ([, { to }]) => to)) {
+    for (const [leader, changes] of Map.groupBy([...this.#changes], ([, { to }]) => to)) {
       const partitions = countedPartitions(changes.map(([name]) => name))
       if (leader === NO_LEADER) logger.error(`no leader, and no reads or writes: ${partitions}`)
       else logger.info(`broker ${leader} is the new leader of ${partitions}`)

@@ -1,4 +1,3 @@
-import { groupBy } from '../base/group-by.ts'
 import { counter, gauge, type Metric } from '../base/metrics.ts'
 import type { Counters } from './context.ts'
 import type { RemoteReader } from './read/remote-reader.ts'
@@ -38,7 +37,7 @@ export function tieringMetrics(
     isBarred,
   }: RemoteReader['load'] & { readonly blocked: number; readonly isBarred: boolean },
 ): Metric[] {
-  const byTopic = [...groupBy(status, ({ topic }) => topic)]
+  const byTopic = [...Map.groupBy(status, ({ topic }) => topic)]
   return [
     ...COUNTERS.map(([name, operation, field, help]) => {
       const samples = [...counters].map(([topic, all]) => ({ labels: { topic }, value: all[operation][field] }))

@@ -1,7 +1,7 @@
 // Needs: default flags
 import { Session } from 'node:inspector/promises'
 import { GCProfiler, getHeapStatistics } from 'node:v8'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { API_KEY, type ApiKey, apiByKey } from '../../protocol/api/index.ts'
 import { arraysOf, extremeRequest, KNOWN, type Shape } from './extreme-requests.ts'
@@ -60,7 +60,7 @@ t.test(
   'for every API, the broker stays responsive after it receives requests that contain extreme numbers',
   async (t) => {
     const broker = await TestBroker.start(t, { config: CONFIG })
-    const choices = fc.sample(fc.nat(), 50_000)
+    const choices = await fc.sample(fc.nat(), { numRuns: 50_000 })
     const choose = (count: number) => choices.pop()! % count
     for (const { api, versions } of served) {
       await ensureTopic(broker)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { isInRange, parseAddressRange } from '../../src/base/address-range.ts'
 import { addressBytes } from '../../src/base/ip-address.ts'
@@ -26,7 +26,7 @@ t.test(
     const address = fc.integer({ min: 0, max: 2 ** 32 - 1 })
     const text = (value: number) => [24, 16, 8, 0].map((shift) => (value >>> shift) & 255).join('.')
     const prefix = (value: number, length: number) => value.toString(2).padStart(32, '0').slice(0, length)
-    fc.assert(
+    await fc.assert(
       fc.property(address, address, fc.integer({ min: 0, max: 32 }), fc.boolean(), (one, random, length, near) => {
         const other = near ? (one ^ (random & 255)) >>> 0 : random
         return contains(`${text(one)}/${length}`, text(other)) === (prefix(one, length) === prefix(other, length))

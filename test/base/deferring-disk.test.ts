@@ -1,5 +1,5 @@
 import { basename, join, resolve } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { DEFER_MS, DeferringDisk } from '../../src/base/deferring-disk.ts'
 import { type Disk, DiskError, type DiskFile } from '../../src/base/disk.ts'
@@ -108,6 +108,6 @@ t.test(
       })
       return ours === expected
     })
-    t.doesNotThrow(() => fc.assert(property, { numRuns: 500 }))
+    await t.resolves(fc.assert(property, { numRuns: 500 }))
   },
 )

@@ -1,10 +1,10 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { DurationHistogram, RecentValues } from '../../src/base/metrics.ts'
 
 t.test('quantiles have an error of at most 9 %', async () => {
   const durations = fc.array(fc.double({ min: 0.001, max: 3_000_000, noNaN: true }), { minLength: 1, maxLength: 200 })
-  fc.assert(
+  await fc.assert(
     fc.property(durations, fc.constantFrom(0.5, 0.95, 0.99, 1), (values, part) => {
       const histogram = new DurationHistogram()
       for (const value of values) histogram.record(value, 0)

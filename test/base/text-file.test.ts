@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { decodeTextFile } from '../../src/base/text-file.ts'
 
@@ -18,7 +18,7 @@ t.test('a file decodes to the same text in every encoding that editors write', a
 
 t.test('random text is decoded correctly from UTF-8, with or without a byte-order mark, and from UTF-16', async () => {
   const texts = fc.string({ unit: 'grapheme' }).filter((value) => !value.includes('\0') && !value.startsWith(MARK))
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (value) => {
       const files = [Buffer.from(value), Buffer.from(MARK + value), utf16le(MARK + value)]
       return files.every((file) => decodeTextFile(file, 'latin1') === value)

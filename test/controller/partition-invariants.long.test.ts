@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import type { Controller } from '../../src/controller/controller.ts'
 import { freshFeatureRecords } from '../../src/controller/features.ts'
@@ -214,7 +214,7 @@ for (const elr of [true, false]) {
   t.test(name, async (t) => {
     let elections = 0
     let uncleanElections = 0
-    fc.assert(
+    await fc.assert(
       fc.property(histories, fc.constantFrom(1, 2, 3), (operations, minIsr) => {
         const cluster = new Cluster({ minIsr, elr })
         for (const operation of operations) cluster.perform(operation)

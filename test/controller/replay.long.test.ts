@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { decodeMetadataRecord, encodeMetadataRecord, type MetadataRecord } from '../../protocol/metadata/index.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
@@ -214,7 +214,7 @@ const histories = fc.array(operation, { minLength: 20, maxLength: 60, size: 'max
 
 t.test('replaying all encoded records rebuilds the metadata image that the controller has', async (t) => {
   const types = new Map<string, number>()
-  fc.assert(
+  await fc.assert(
     fc.property(histories, (operations) => {
       const grown = run(operations)
       for (const { type } of grown.records) types.set(type, (types.get(type) ?? 0) + 1)
@@ -242,7 +242,7 @@ t.test('replaying all encoded records rebuilds the metadata image that the contr
 t.test(
   'replaying the records of a snapshot rebuilds the metadata image that the snapshot was taken from',
   async (t) => {
-    fc.assert(
+    await fc.assert(
       fc.property(histories, (operations) => {
         const { image } = run(operations)
         t.strictSame(plain(replayAll(imageRecords(image))), plain(image))
@@ -253,7 +253,7 @@ t.test(
 )
 
 t.test('after every operation each partition has a consistent leader, ISR and ELR', async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(histories, (operations) => {
       run(operations, (image) => {
         for (const topic of image.topics.byId.values()) {

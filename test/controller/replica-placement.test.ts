@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { placeReplicas } from '../../src/controller/replica-placement.ts'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
@@ -19,7 +19,7 @@ const clusters = fc
   .filter((brokers) => brokers.some(({ fenced }) => !fenced))
 
 t.test('replicas are on different brokers and racks, and fenced brokers are the last choice', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(clusters, fc.integer({ min: 1, max: 30 }), fc.nat(8), fc.nat(), (brokers, count, more, seed) => {
       const factor = 1 + (more % brokers.length)
       const live = brokers.filter(({ fenced }) => !fenced)

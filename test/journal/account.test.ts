@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { Account } from '../../src/journal/account.ts'
 import type { ClusterEvent } from '../../src/journal/events.ts'
@@ -143,7 +143,7 @@ t.test('groups that share a client id are never mistaken for each other, or for 
       return groupId === undefined ? event.groupIds.length === 0 : event.groupIds.includes(groupId)
     })
   })
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 600 }))
+  await t.resolves(fc.assert(property, { numRuns: 600 }))
   t.ok(counts.certain > counts.all / 2, `${counts.certain} of ${counts.all} readers have a single name`)
 })
 

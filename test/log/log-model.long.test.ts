@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { batches } from '../../protocol/records/batch.ts'
 import type { Log } from '../../src/log/log.ts'
@@ -156,7 +156,7 @@ function same(log: Log, model: Model): void {
 
 t.test('after random operations, a log holds the same batches as a reference model that is a plain list', async (t) => {
   await fc.assert(
-    fc.asyncProperty(fc.array(steps, { minLength: 5, maxLength: 60 }), async (run) => {
+    fc.property(fc.array(steps, { minLength: 5, maxLength: 60 }), async (run) => {
       const world = new LogWorld({
         'internal.segment.bytes': 2500,
         'index.interval.bytes': 300,
@@ -174,7 +174,7 @@ t.test('after random operations, a log holds the same batches as a reference mod
 
 t.test('a follower that fetches from a leader has the same log', async (t) => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(
         fc.tuple(fc.integer({ min: 1, max: 4 }), fc.integer({ min: 0, max: 400 }), fc.integer({ min: 0, max: 2 })),
         { maxLength: 40 },

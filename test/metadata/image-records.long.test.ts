@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { decodeMetadataRecord, encodeMetadataRecord, type MetadataRecord } from '../../protocol/metadata/index.ts'
 import { MetadataDelta } from '../../src/metadata/delta.ts'
@@ -188,7 +188,7 @@ function plain(value: unknown): unknown {
 
 t.test('a metadata image is unchanged after it is written as a snapshot and read back', async (t) => {
   const types = new Set<string>()
-  fc.assert(
+  await fc.assert(
     fc.property(contentsWith(ids), (content) => {
       const image = replayed(content)
       const snapshot = [...imageRecords(image)].map((one) => decodeMetadataRecord(encodeMetadataRecord(one)))
@@ -209,7 +209,7 @@ t.test(
     // The two random metadata images get different topic ids. With shared ids, a topic could lose partitions from one
     // image to the next, which cannot happen in a real cluster.
     const otherIds = ['WWWWWWWWWWWWWWWWWWWWWQ', 'XXXXXXXXXXXXXXXXXXXXXQ', 'YYYYYYYYYYYYYYYYYYYYYQ']
-    fc.assert(
+    await fc.assert(
       fc.property(contentsWith(ids), contentsWith(otherIds), (one, other) => {
         const before = replayed(one)
         const wanted = replayed([...other, later])

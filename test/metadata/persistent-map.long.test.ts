@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { PersistentMap } from '../../src/metadata/persistent-map.ts'
 
@@ -14,7 +14,7 @@ const steps = fc.array(fc.record({ key: keys, value: fc.option(fc.nat(3), { nil:
 t.test(
   'a PersistentMap behaves like a built-in Map, except that a change returns a new map and leaves earlier maps unchanged',
   async (t) => {
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (steps) => {
         const model = new Map<string, number>()
         let map = PersistentMap.empty<number>()
@@ -41,7 +41,7 @@ t.test(
 )
 
 t.test('the iteration order depends only on the keys', async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(keys, { maxLength: 80, size: 'max' }), fc.array(keys), (wanted, passing) => {
       const straight = PersistentMap.from(wanted.map((key) => [key, 1]))
       let detour = PersistentMap.from([...passing, ...wanted.toReversed()].map((key) => [key, 1]))
@@ -100,5 +100,5 @@ t.test('a comparison of two maps visits exactly the keys whose values differ', a
     const expected = differing.map((key) => [key, older.get(key), newer.get(key)].join())
     return visited.sort().join(' ') === expected.sort().join(' ')
   })
-  t.doesNotThrow(() => fc.assert(visitsDifferences))
+  await t.resolves(fc.assert(visitsDifferences))
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { release, SlabPool } from '../../src/base/slabs.ts'
 import { FrameError, FrameReader } from '../../src/net/frames.ts'
@@ -34,7 +34,7 @@ t.test('frames that arrive in two chunks are reassembled, no matter where the fi
 t.test(
   'FrameReader reassembles frames from chunks of any size, whether the caller collects the frames after each chunk or later',
   async () => {
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 2000, size: 'max' }), { maxLength: 12 }),
         fc.array(fc.integer({ min: 1, max: 900 }), { minLength: 1, maxLength: 40 }),
@@ -65,7 +65,7 @@ t.test(
   'frames stay intact when pooled buffers are reused, also when the socket reads directly into the buffers',
   async () => {
     const pool = new SlabPool({ poison: true })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.integer({ min: 0, max: 60_000 }), { maxLength: 10 }),
         fc.array(fc.integer({ min: 1, max: 50_000 }), { minLength: 1, maxLength: 20 }),

@@ -1,6 +1,5 @@
 // Measures the tests by drawn bugs. One run without a bug shows which tests reach each bug, and only those are tried.
 import { pathToFileURL } from 'node:url'
-import { groupBy } from '../../src/base/group-by.ts'
 import type { Copy } from './copy.ts'
 import { type DrawnBug, withSwitches } from './draw.ts'
 import { type PassedTest, TestRunner } from './test-runner.ts'
@@ -25,7 +24,7 @@ const LOAD_MS = 30
 
 export async function runDrawnBugs(copy: Copy, bugs: readonly DrawnBug[], options: DrawOptions): Promise<void> {
   const header = `import * as planted from "${pathToFileURL(copy.path('test/planted/switches.ts'))}";`
-  for (const [file, ofFile] of groupBy(bugs, (bug) => bug.file))
+  for (const [file, ofFile] of Map.groupBy(bugs, (bug) => bug.file))
     copy.write(file, header + withSwitches(copy.read(file), ofFile))
   const runners = Array.from({ length: options.jobs }, () => new TestRunner(copy))
   const survivors = new Set(bugs)

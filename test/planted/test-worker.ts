@@ -2,7 +2,7 @@
 import { on } from 'node:events'
 import { pathToFileURL } from 'node:url'
 import { Worker } from 'node:worker_threads'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { PROPERTY_SEED } from '../property-seed.ts'
 import { switches } from './switches.ts'

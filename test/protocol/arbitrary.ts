@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Layout } from '../../protocol/schema/message.ts'
 import { defaultOf, type FieldSpec, isPresent, type StructType, type Type } from '../../protocol/schema/types.ts'
 import { uuidFromBytes } from '../../protocol/wire/uuid.ts'

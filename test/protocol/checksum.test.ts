@@ -1,6 +1,6 @@
 import { gunzipSync, gzipSync } from 'node:zlib'
 import plainCrc32c from 'crc-32/crc32c.js'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { crc32, crc32c, crc32cOf } from '../../protocol/checksum.ts'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
@@ -20,7 +20,7 @@ t.test('CRC-32 returns the published checksum of the standard test input, as an 
 t.test(
   'CRC-32C and CRC-32 do not depend on whether the data is passed as a whole buffer, as a range of a larger buffer, or in two parts',
   async () => {
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 2000 }), fc.nat(2000), (bytes, cut) => {
         const data = Buffer.from(bytes)
         const at = Math.min(cut, data.length)
@@ -58,9 +58,9 @@ t.test(
     const random = new SeededRandom(1)
     const data = random.bytes(100_000)
     const around = (size: number) => Array.from({ length: 67 }, (_, at) => size - 33 + at)
-    // Test the sizes at which crc32c changes its behaviour. From 32,768 bytes on, it uses `Crc32cFolder`, which splits
+    // Test the sizes at which crc32c changes its behaviour. From 12,288 bytes on, it uses `Crc32cFolder`, which splits
     // the input into chunks of 32,768 bytes and a tail of 5,275 bytes.
-    const sizes = [...around(32_768), ...around(5275 + 32_768), ...around(5275 + 65_536), 99_000]
+    const sizes = [...around(400), ...around(12_288), ...around(5275 + 32_768), ...around(5275 + 65_536), 99_000]
     const wrong = sizes.filter((size) => {
       const [start, sofar] = [random.below(100), random.bytes(4).readUInt32LE()]
       const expected = plainCrc32c.buf(data.subarray(start, start + size), sofar) >>> 0

@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok } from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { DecodeError } from '../../protocol/errors.ts'
 import { compileDecoder } from '../../protocol/schema/compile.ts'
@@ -58,7 +58,7 @@ function hostileBytes(message: AnyMessage, version: number): fc.Arbitrary<Buffer
   return fc.oneof({ arbitrary: mutated, weight: 4 }, { arbitrary: noise, weight: 1 })
 }
 
-function checkVersion(message: AnyMessage, version: number) {
+async function checkVersion(message: AnyMessage, version: number) {
   const compiled = compileDecoder(message.layout(version))
   const interpreted = interpretDecoder(message.layout(version))
   // A small input must not decode to a huge value. The limit is generous because fields that are absent from the input
@@ -68,7 +68,7 @@ function checkVersion(message: AnyMessage, version: number) {
     deepStrictEqual(outcome, attempt(interpreted, bytes))
     if (outcome !== 'DecodeError') ok(weight(outcome.value) <= MAX_EMPTY_ELEMENTS + 60 * (bytes.length + 8))
   })
-  fc.assert(property, { numRuns: RUNS_PER_VERSION })
+  await fc.assert(property, { numRuns: RUNS_PER_VERSION })
 }
 
 t.test(
@@ -76,7 +76,7 @@ t.test(
   async (t) => {
     for (const message of (await allMessages()).values()) {
       for (const version of versionsOf(message)) {
-        t.doesNotThrow(() => checkVersion(message, version), `${message.name} v${version}`)
+        await t.resolves(checkVersion(message, version), `${message.name} v${version}`)
       }
     }
   },

@@ -1,5 +1,5 @@
 import { deepStrictEqual } from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { compileDecoder, compileEncoder } from '../../protocol/schema/compile.ts'
 import { interpretDecoder, interpretEncoder } from '../../protocol/schema/interpret.ts'
@@ -24,7 +24,7 @@ function encodeWith(encode: Encoder<unknown>, value: unknown): Buffer {
   return bytes
 }
 
-function checkVersion(message: AnyMessage, version: number) {
+async function checkVersion(message: AnyMessage, version: number) {
   const layout = message.layout(version)
   const compiled = { encode: compileEncoder(layout), decode: compileDecoder(layout) }
   const interpreted = { encode: interpretEncoder(layout), decode: interpretDecoder(layout) }
@@ -37,13 +37,13 @@ function checkVersion(message: AnyMessage, version: number) {
       deepStrictEqual(reader.remaining, 0)
     }
   })
-  fc.assert(property, { numRuns: RUNS_PER_VERSION })
+  await fc.assert(property, { numRuns: RUNS_PER_VERSION })
 }
 
 t.test('every version of every message survives a round trip, with compiled and with interpreted codecs', async (t) => {
   for (const message of (await allMessages()).values()) {
     for (const version of versionsOf(message)) {
-      t.doesNotThrow(() => checkVersion(message, version), `${message.name} v${version}`)
+      await t.resolves(checkVersion(message, version), `${message.name} v${version}`)
     }
   }
 })

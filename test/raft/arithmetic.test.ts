@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { isLost, isWon, majorityOf, majorityOffset, successionDelayMs } from '../../src/raft/arithmetic.ts'
 
@@ -14,7 +14,7 @@ t.test('the majority offset is the largest offset that a majority of the voters 
     const reached = (least: number) => ends.filter((end) => end >= least).length
     return reached(offset) >= majorityOf(ends.length) && reached(offset + 1) < majorityOf(ends.length)
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 t.test('an election is never both won and lost, and is always decided once every voter has answered', async (t) => {
@@ -30,7 +30,7 @@ t.test('an election is never both won and lost, and is always decided once every
     t.notOk(isWon(tally) && isLost(tally))
     if (granted + rejected === voters) t.ok(isWon(tally) || isLost(tally))
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 t.test('the preferred successors of a resigned leader start their elections one after the other', async (t) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { Simulation } from './simulation.ts'
 
@@ -19,5 +19,5 @@ t.test('random faults lose no committed record, and the quorum works again after
     sim.injectFaults(FAULTS_MS)
     sim.settle()
   })
-  fc.assert(property, { numRuns: RUNS, endOnFailure: true })
+  await fc.assert(property, { numRuns: RUNS, endOnFailure: true })
 })

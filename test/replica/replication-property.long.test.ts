@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { batches } from '../../protocol/records/batch.ts'
@@ -145,7 +145,7 @@ t.test(
   'once a cluster has recovered from random faults, all replicas of a partition have identical logs that contain every acknowledged record',
   async (t) => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 60 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 5, maxLength: 60 }), async (steps) => {
         const trial = new Trial(await clusterWithTopic())
         await trial.run(steps)
         await trial.heal()

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { ACL_CODES, type Acl } from '../../src/metadata/acls.ts'
@@ -177,7 +177,7 @@ function naive(acls: readonly Acl[], name: string, operation: Operation, lenient
 }
 
 t.test('the indexed authorizer decides the same as a plain scan of all ACLs', async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(someAcl, { maxLength: 8 }), fc.boolean(), (acls, allowsUnlisted) => {
       const authorizer = authorizerOf(acls, { allowsUnlisted })
       for (const operation of OPERATIONS) {
@@ -198,7 +198,7 @@ t.test(
   async (t) => {
     // The resource names to try. They include names that are longer than any literal name in the ACLs.
     const all = [...new Set([...NAMES.slice(1), ...NAMES.flatMap((name) => [`${name}zzzz`, `${name}abab`])])]
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(someAcl, { maxLength: 8 }), fc.boolean(), (acls, allowsUnlisted) => {
         const authorizer = authorizerOf(acls, { allowsUnlisted })
         for (const operation of ['READ', 'WRITE'] as const) {
@@ -231,6 +231,6 @@ t.test(
         return decisions(following).join() === decisions(authorizerOf([], options)).join()
       })
     })
-    t.doesNotThrow(() => fc.assert(agrees))
+    await t.resolves(fc.assert(agrees))
   },
 )

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { Catalog } from '../../src/tiered/metadata/catalog.ts'
 import { gapsIn, pieceAt, piecesFrom } from '../../src/tiered/metadata/lineage.ts'
@@ -56,5 +56,5 @@ t.test('the pieces of a log have each of its stored offsets once, and the gaps h
       wanted.filter((at) => !stored.has(at)),
     )
   })
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 300 }))
+  await t.resolves(fc.assert(property, { numRuns: 300 }))
 })

@@ -25,11 +25,6 @@ const ONLY_ODRADEK_LOADS = [
 ]
 /** The key stores for which Odradek does not send clients the same certificates as Apache Kafka does. */
 const OTHER_CERTIFICATES = ['with-trust-store-pem', 'former-issuer-p12', 'two-keys-p12']
-/**
- * True if the running version of Node refuses certificates with short keys. Node 24.5 and later do, because their
- * OpenSSL has a higher security level.
- */
-const REFUSES_SHORT_KEYS = process.versions.node.localeCompare('24.5', 'en', { numeric: true }) >= 0
 /** Clients that Apache Kafka serves and Odradek refuses. */
 const ONLY_APACHE_SERVES = [
   'second-of-two-cas',
@@ -39,7 +34,7 @@ const ONLY_APACHE_SERVES = [
   'ca-for-servers',
   'any-usage',
   'sha1',
-  ...(REFUSES_SHORT_KEYS ? ['short-key'] : []),
+  'short-key',
 ]
 const BOTH_REFUSE = ['issuer-is-no-ca']
 

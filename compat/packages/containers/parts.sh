@@ -311,7 +311,6 @@ part_python() {
 part_node() {
   local PATH=$PATH
   [ -z "${IN_PODMAN:-}" ] || PATH=$podman_home/node/bin:$PATH
-  node -e 'process.exitCode = Number(parseInt(process.versions.node) < 22)' 2>/dev/null || { skip Node 'Testcontainers needs Node 22' && return; }
   check 'Node' node "$here/node/main.js" "$image" "$client"
   check 'Node: KRaft with SASL_SSL' node "$here/node/main.js" "$kraft_image" "$client" "$home/secrets"
 }

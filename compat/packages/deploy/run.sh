@@ -2,7 +2,7 @@
 # Checks the Helm chart and the systemd unit of deploy/.
 #   compat/packages/deploy/run.sh          all parts, which take some minutes
 #   compat/packages/deploy/run.sh PART...  these parts:
-#     systemd   systemd-analyze reads the unit, and a broker runs under its filters on Node 20 and 26
+#     systemd   systemd-analyze reads the unit, and a broker runs under its filters
 #     chart     what the chart and Kubernetes accept and refuse
 #     cluster   three nodes through a cold start, a rolling update under load, a lost volume and a lagging node
 #     recovery  two of three volumes are lost
@@ -32,17 +32,12 @@ verify_unit() (
   systemd-analyze security --offline=true --threshold=20 "$folder/odradek.service"
 )
 
-serves_on_node() (
-  conda "node-$1" "nodejs=$1" && cd ../../.. && "$tools/node-$1/bin/node" scripts/test.js test/node/sandbox.long.test.ts
-)
+serves_under_filters() (cd ../../.. && node scripts/test.js test/node/sandbox.long.test.ts)
 
 check_systemd() {
   python3 ../../../test/node/hardened.py true 2>/dev/null || { skip systemd 'needs Python, libseccomp and systemd-analyze' && return; }
   check 'systemd-analyze accepts the unit, and rates its exposure at most 2 of 10' verify_unit
-  for version in 20 26; do
-    local what="the broker serves old records under the unit's filters on Node $version"
-    if has_conda; then check "$what" serves_on_node $version; else skip "$what" "$without_conda"; fi
-  done
+  check "the broker serves old records under the unit's filters" serves_under_filters
 }
 
 install_kubernetes() {

@@ -16,7 +16,7 @@ prepare_wine() {
   # The native packages need this library of Windows, which wine 8 lacks.
   printf 'EXPORTS\nProcessPrng=advapi32.SystemFunction036\n' >"$project/random.def"
   ld -m i386pep --shared -e 0 -o "$WINEPREFIX/drive_c/windows/system32/bcryptprimitives.dll" "$project/random.def"
-  # Node 24 reserves memory with placeholders, which wine 8 offers but does not implement. If one of their functions is
+  # Node reserves memory with placeholders, which wine 8 offers but does not implement. If one of their functions is
   # missing, Node uses its method for older versions of Windows. So the tests get a copy with that function renamed.
   LC_ALL=C sed 's/UnmapViewOfFile2/UnmapViewOfFile3/g' "$kernelbase" >"$project/kernelbase.dll"
 }

@@ -30,15 +30,6 @@ first_pages() {
   check "Node $(node --version): Getting started and Troubleshooting" examples docs/{getting-started,troubleshooting}.md
 }
 
-# first_pages_on MAJOR: the same with that version of Node and its npm.
-first_pages_on() {
-  if ! has_conda; then
-    skip "the first pages on Node $1" "$without_conda"
-  elif check "Node $1 is installed" conda "node-$1" "nodejs=$1"; then
-    PATH=$tools/node-$1/bin:$PATH first_pages "node-$1"
-  fi
-}
-
 # elsewhere NAME COMMAND: runs a command in a checkout of a project that no longer exists, as a colleague or CI does.
 elsewhere() {
   mkdir -p "$home/ci" && mv "$home/$1" "$home/ci" && cd "$home/ci/$1" && rm -rf node_modules && timeout 600 bash -ec "$2"
@@ -46,7 +37,6 @@ elsewhere() {
 
 set_up_by_the_manual() {
   if unshare --map-root-user --net ip link set lo up 2>/dev/null; then
-    [ -z "$ALL_EXAMPLES" ] || first_pages_on 20
     first_pages node
     for page in docs/{schema-registry,replication}.md; do check "the examples of $page" examples "$page"; done
     for page in "${openings[@]}"; do check "the opening of docs/${page%#*}" examples "docs/$page"; done

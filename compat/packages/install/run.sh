@@ -1,12 +1,11 @@
 #!/bin/bash
 # Makes a release of the last commit, installs it into empty projects, and uses it there. Needs git, Node, npm, Go,
-# Python and Maven, but no compiler. With micromamba it also tries Bun, Deno and the newest Node, and lints the workflows.
+# Python and Maven, but no compiler. With micromamba it also tries Bun, Deno and the oldest Node, and lints the workflows.
 #   compat/packages/install/run.sh        the tarball with every package manager; the release branch with npm
 #   compat/packages/install/run.sh all    also the release branch with the other managers, Python, the slow examples, `main` and `update`
 #   compat/packages/install/run.sh npm    leaves out the other package managers and runtimes, and the workflows
 #   compat/packages/install/run.sh main   only the tarball and main with npm, which builds main as it installs it
 #   compat/packages/install/run.sh manual only the examples and installs of the manual, but all of them
-#   compat/packages/install/run.sh pages  only Getting started, Troubleshooting and README, on Node 20 and 26
 #   compat/packages/install/run.sh update only the builds of two commits in turn, with npm, npx, pip and Maven, and a prerelease
 set -uo pipefail
 repository=$(cd "$(dirname "$0")/../../.." && pwd)
@@ -47,17 +46,17 @@ has_no_scripts() {
   [ "$(npm query "$(node -p "$script")")" = '[]' ] && ! grep '"scripts"' node_modules/odradek/package.json
 }
 
-# is_small: the installation has at most 17.5 MB and 25 packages. Run it before the first start stores a compile cache.
+# is_small: the installation has at most 16 MB and 25 packages. Run it before the first start stores a compile cache.
 is_small() {
   local kibibytes packages
   kibibytes=$(du -sk node_modules | cut -f1) packages=$(npm ls --all --parseable | tail -n +2 | wc -l)
   echo "# the tarball installs $((kibibytes * 1024 / 1000)) kB in $packages packages" | tee "$home/size"
-  ((kibibytes * 1024 <= 17500000 && packages <= 25))
+  ((kibibytes * 1024 <= 16000000 && packages <= 25))
 }
 
 has_documents() {
   cd node_modules/odradek && test -s LICENSE -a -s docs/flow.png &&
-    for name in ajv @bufbuild/protobuf @dagrejs/dagre jose node-forge pako preact prom-client re2js yargs; do
+    for name in ajv @bufbuild/protobuf @dagrejs/dagre jose node-forge pako preact @prometheus-io/client re2js yargs; do
       grep "^$name [0-9]" dist/program/THIRD-PARTY-LICENSES.txt || return
     done
 }
@@ -85,7 +84,7 @@ install() {
   shift
   new_project "$name"
   check "$name: installs" timed "$name" "$@" || return
-  [ "$name" != npm-tarball ] || { check "$name: at most 17.5 MB and 25 packages" is_small && cat "$home/size"; }
+  [ "$name" != npm-tarball ] || { check "$name: at most 16 MB and 25 packages" is_small && cat "$home/size"; }
   check "$name: has the docs, and the licences of what is bundled" has_documents
   check "$name: schemas, console and metrics" briefly node features.mjs
   check "$name: codec threads" briefly node threads.mjs
@@ -112,6 +111,15 @@ runtime() {
   check "$name: command" briefly node command.mjs "$@" node_modules/odradek/bin/odradek.js
 }
 
+node_of() { echo "$tools/node-$1/node_modules/node/bin/node"; }
+install_node() { [ -x "$(node_of "$1")" ] || npm install --prefix "$tools/node-$1" "node@npm:node-linux-$(node -p process.arch)@$1"; }
+
+# is_refused_on_24 FILE: the output has the sentence, and no stack trace.
+is_refused_on_24() {
+  ! briefly "$(node_of 24.24.0)" "$1" 2>"$home/refusal" && cat "$home/refusal" &&
+    grep 'Odradek needs Node.js 26 or newer' "$home/refusal" && ! grep '^ *at ' "$home/refusal"
+}
+
 git clone -q "$repository" "$clone" && cd "$clone" && git checkout -qB main && commit_nothing || exit 1
 check 'npm pack in a clone is refused, and names npm run release' refuses_to_pack
 mkdir -p dist/release && touch dist/release/odradek-0.0.0{.tgz,-linux-x64,-linux-x64.jar}
@@ -125,14 +133,6 @@ branch="git+file://$clone#release"
 check 'the branch has the content of the tarball' has_branch_content
 check 'the tarball names the repository, for the provenance that npm adds' names_repository
 check 'a release that has failed halfway can be published again' compat/packages/install/publish.sh latest
-
-if [ "${1:-}" = pages ]; then
-  new_project cache && check 'the tarball installs' npm install "$tarball"
-  first_pages_on 20
-  first_pages_on 26
-  totals
-  exit
-fi
 
 if [ "${1:-}" = update ]; then
   try_later_builds
@@ -160,6 +160,10 @@ install npm-branch npm install "$branch"
 install npm-tarball npm install "$tarball"
 check_types npm-tarball
 check 'npm-tarball: no package has an install script' has_no_scripts
+check 'Node 24 is installed' install_node 24.24.0
+for file in node_modules/odradek/bin/odradek.js import.mjs require.cjs; do
+  check "Node 24 gets one sentence from ${file##*/}" is_refused_on_24 $file
+done
 
 if [ "${1:-}" = npm ]; then
   set_up_by_the_manual
@@ -201,19 +205,16 @@ cd "$project" || exit 1
 if has_conda; then
   check 'actionlint is installed' conda actionlint actionlint
   check 'the workflows pass actionlint' "$tools/actionlint/bin/actionlint" "$clone"/.github/workflows/*.yml
-  check 'Bun is installed' conda bun bun
+  # The Bun of conda-forge is too old.
+  bun=$tools/bun-1.5/node_modules/.bin/bun
+  [ -x "$bun" ] || check 'Bun is installed' npm install --prefix "$tools/bun-1.5" bun@1.5.0
   check 'Deno is installed' conda deno deno
-  for major in 20 26; do
-    check "Node $major is installed" conda "node-$major" "nodejs=$major"
-    runtime "Node $("$tools/node-$major/bin/node" --version)" "$tools/node-$major/bin/node"
-  done
-  runtime "Bun $("$tools/bun/bin/bun" --version)" "$tools/bun/bin/bun"
+  check 'Node 26.0 is installed' install_node 26.0.0 && runtime 'Node 26.0' "$(node_of 26.0.0)"
+  runtime "Bun $("$bun" --version)" "$bun"
   runtime "$("$tools/deno/bin/deno" -V)" "$tools/deno/bin/deno" run --allow-all
-  # The Bun of conda-forge is too old to serve TLS.
-  [ -x "$tools/bun-1.5/node_modules/.bin/bun" ] || check 'Bun 1.5 is installed' npm install --prefix "$tools/bun-1.5" bun@1.5.0
-  check 'Bun 1.5: TLS' briefly "$tools/bun-1.5/node_modules/.bin/bun" tls.mjs
+  check 'Bun: TLS' briefly "$bun" tls.mjs
   check 'Deno: TLS' briefly "$tools/deno/bin/deno" run --allow-all tls.mjs
-  commands[bun]=$tools/bun/bin/bun
+  commands[bun]=$bun
 else
   skip 'Bun, Deno, other versions of Node and actionlint' "$without_conda"
 fi

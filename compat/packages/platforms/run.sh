@@ -47,8 +47,8 @@ create_windows() {
 
 # Runs a command that starts ./node-under-wine.
 with_wine() {
-  apt_install wine wine64 binutils && conda node-windows --platform win-64 nodejs=22 && install_native_packages || return
-  export WINEPREFIX=$home/wine WINEDEBUG=-all WINEDLLOVERRIDES=mscoree,mshtml= NODE_EXE=$tools/node-windows/node.exe
+  apt_install wine wine64 binutils && conda node-windows-26 --platform win-64 nodejs=26 && install_native_packages || return
+  export WINEPREFIX=$home/wine WINEDEBUG=-all WINEDLLOVERRIDES=mscoree,mshtml= NODE_EXE=$tools/node-windows-26/node.exe
   [ -d "$WINEPREFIX" ] || create_windows || return
   "$@"
   local status=$?

@@ -14,7 +14,7 @@ export function portHolder(port: number, tables = SOCKET_TABLES): string | undef
     const sockets = new Set(tables.filter(existsSync).flatMap((table) => listeningInodes(table, port)))
     if (sockets.size === 0) return undefined
     const pid = readdirSync('/proc').find((entry) => /^\d+$/.test(entry) && holds(entry, sockets))
-    // The file comm has the name of a thread, which for Node 24 is "MainThread".
+    // The file comm has the name of a thread, which for Node is "MainThread".
     return pid && `${basename(readlinkSync(`/proc/${pid}/exe`))} (pid ${pid})`
   } catch {
     return undefined

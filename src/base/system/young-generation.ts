@@ -1,6 +1,6 @@
 import { chosenOldSpaceBytes, hasSemiSpaceFlag } from './heap.ts'
 
-/** V8's own limit up to Node 22. Node 24 allows 64 MiB, which adds 80 MiB to a node that has loaded many partitions. */
+/** V8 allows more, which adds tens of MiB to a node that has loaded many partitions. */
 const MAX_SEMI_SPACE_BYTES = 16 * 1024 * 1024
 const PART_OF_OLD_SPACE = 1 / 16
 const PART_OF_MEMORY = 1 / 64
@@ -17,7 +17,6 @@ export function limitYoungGeneration(memoryBytes = Number.POSITIVE_INFINITY): vo
   if (hasSemiSpaceFlag()) return
   const oldBytes = chosenOldSpaceBytes() ?? Number.POSITIVE_INFINITY
   const maxBytes = Math.min(PART_OF_OLD_SPACE * oldBytes, PART_OF_MEMORY * memoryBytes, MAX_SEMI_SPACE_BYTES)
-  if (maxBytes === MAX_SEMI_SPACE_BYTES && Number.parseInt(process.versions.node, 10) <= 22) return
   let v8: typeof import('node:v8') | undefined
   const { PerformanceObserver } = process.getBuiltinModule('node:perf_hooks')
   const events: NodeJS.EventEmitter = process

@@ -1,5 +1,4 @@
 // Says what a principal still may do on a resource after `acls remove`, which removes only ACLs that match exactly.
-import { groupBy } from '../../base/group-by.ts'
 import { operationWord, resourceText } from '../../journal/denial-text.ts'
 import { ACL_CODES, type Acl } from '../../metadata/acls.ts'
 import { RESOURCE } from '../../metadata/image.ts'
@@ -22,7 +21,7 @@ export async function keptRights(
   const lines = principals
     .filter((one) => superUsers.includes(one))
     .map((one) => `${one} is a super user, and may still do everything.`)
-  for (const [type, ofType] of groupBy(resources, ({ type }) => type)) {
+  for (const [type, ofType] of Map.groupBy(resources, ({ type }) => type)) {
     const acls = await describeAcls(client, { resourceType: RESOURCE_TYPE[type] })
     for (const resource of ofType) {
       const there = acls.filter((acl) => covers(acl, resource) || isWithin(acl, resource))
@@ -47,7 +46,7 @@ function allowedLines(there: readonly Acl[], resource: Resource, principal: stri
     patternWords(resource.type, acl.resourceName, acl.patternType) +
     (acl.host === WILDCARD ? '' : `, from ${acl.host}`) +
     (acl.principal === principal ? '' : `, as ${acl.principal}`)
-  return Array.from(groupBy(allowed, scopeOf), ([scope, same]) => {
+  return Array.from(Map.groupBy(allowed, scopeOf), ([scope, same]) => {
     const operations = same.map(({ operation }) => operationWord(nameIn(OPERATION, operation))).sort()
     return `${principal} is still allowed ${operations.join(', ')} on ${scope}.`
   }).sort()

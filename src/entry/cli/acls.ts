@@ -1,5 +1,4 @@
 import { ExpectedError } from '../../../protocol/expected-error.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { printable } from '../../base/words.ts'
 import { createAcls, deleteAcls, describeAcls } from '../../tools/client/acls.ts'
 import { checkAll } from '../../tools/client/outcomes.ts'
@@ -73,7 +72,7 @@ async function list({ bootstrapServer, principal, json, ...args }: ArgumentsOf<t
   await withClient(bootstrapServer, async (client) => {
     for (const filter of filters) {
       const acls = (await describeAcls(client, filter)).filter((acl) => wanted.size === 0 || wanted.has(acl.principal))
-      const byResource = groupBy(acls, (acl) => patternText(acl.resourceType, acl.resourceName, acl.patternType))
+      const byResource = Map.groupBy(acls, (acl) => patternText(acl.resourceType, acl.resourceName, acl.patternType))
       for (const [resource, entries] of byResource) found.set(resource, entries)
     }
   })

@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { count, listed } from '../../base/words.ts'
 import { DOCTOR_CLIENT_ID } from '../../clients/identity.ts'
 import { partitionKey } from '../../tools/client/topic-partitions.ts'
@@ -94,7 +93,7 @@ const stopLines = (answer: StopAnswer): string[] => [
 
 const fullDiskLines = ({ fullDisks }: StopAnswer): string[] =>
   Array.from(
-    groupBy(fullDisks, ({ nodeId }) => nodeId),
+    Map.groupBy(fullDisks, ({ nodeId }) => nodeId),
     ([nodeId, partitions]) =>
       `Broker ${nodeId} could become the leader of ${listed(partitions.map(partitionKey))}, and would refuse writes, because its disk is full. Free space there first.`,
   )
@@ -112,7 +111,7 @@ function quorumLines(answer: StopAnswer): string[] {
 }
 
 function partitionLines(partitions: readonly StoppedPartition[]): string[] {
-  const groups = groupBy(partitions, ({ topic, remaining, needed }) => `${topic} ${remaining.length} ${needed}`)
+  const groups = Map.groupBy(partitions, ({ topic, remaining, needed }) => `${topic} ${remaining.length} ${needed}`)
   const lines = Array.from(groups.values(), (same) => {
     const { topic, remaining, needed } = same[0]!
     const effect =

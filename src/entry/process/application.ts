@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { StringDecoder } from 'node:string_decoder'
-import spawn from 'cross-spawn'
+import { spawn } from 'cross-spawn'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { ignoreWriteErrors } from '../../base/system/output.ts'
 import { endTree, killTree, type ProcessTree, processTree } from './process-tree.ts'

@@ -2,7 +2,7 @@
 // process is killed, and a Ctrl+C in the terminal reaches only the command.
 import { fork } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import spawn from 'cross-spawn'
+import { spawn } from 'cross-spawn'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { onNpmExit } from './npm-parent.ts'
 import { isUnderNohup } from './process-shutdown.ts'

@@ -13,9 +13,8 @@ const HOOK = { timeout: HOOK_TIMEOUT_MS }
 const LAST_HOOKS_WITHIN_MS = 20_000
 const LOOK_EVERY_MS = 100
 
-/** The limit of `--test-timeout`. Before Node 24 that holds for a whole file. */
+/** The limit of `--test-timeout`. */
 function defaultLimitMs(): number | undefined {
-  if (Number.parseInt(process.versions.node, 10) < 24) return undefined
   return Number(/--test-timeout[= ](\d+)/.exec(process.execArgv.join(' '))?.[1]) || undefined
 }
 

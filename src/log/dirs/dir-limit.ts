@@ -1,5 +1,4 @@
 import { DiskError } from '../../base/disk.ts'
-import { groupBy } from '../../base/group-by.ts'
 import type { DiskWork } from '../files/disk-work.ts'
 import type { Log } from '../log.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -43,7 +42,7 @@ export class DirLimit {
     const open = [...logs].filter(({ isClosed }) => !isClosed)
     // While topics are still being opened, the oldest segments may not be among the candidates.
     if (open.some(({ hasTopicConfig, isFuture }) => !hasTopicConfig && !isFuture)) return
-    for (const [dir, inDir] of groupBy(open, (log) => log.parentDir)) {
+    for (const [dir, inDir] of Map.groupBy(open, (log) => log.parentDir)) {
       try {
         await this.#environment.worker.run(this.#applyTo(dir, inDir, limitBytes))
       } catch (error) {

@@ -5,7 +5,7 @@ import { cgroupQuotaCores, readOrNothing } from '../../base/system/cgroup.ts'
 const LEAST_MEMORY_BYTES = 512 * MIB
 const MOST_THREADS = 4
 
-/** Node 20 does not know the quota of a container. */
+/** `availableParallelism` overlooks a quota of cgroup v1. */
 const usableCores = (): number => Math.min(availableParallelism(), cgroupQuotaCores())
 
 /** V8 aborts the process if it cannot reserve the addresses for a thread, as under `ulimit -v`. */

@@ -1,4 +1,4 @@
-import type { Registry } from 'prom-client'
+import type { Registry } from '@prometheus-io/client'
 import type { Metric, Sample } from '../../base/metrics.ts'
 import { ownLoopTurn } from '../../base/system/loop-turns.ts'
 
@@ -19,9 +19,9 @@ const SAMPLES_PER_STEP = 2000
  */
 let ofProcess: Registry | undefined
 
-/** Renders `metrics` in Prometheus' text format, and appends prom-client's default metrics for the Node.js process. */
+/** Renders `metrics` in Prometheus' text format, and appends the library's default metrics for the Node.js process. */
 export async function renderMetrics(metrics: readonly Metric[]): Promise<RenderedMetrics> {
-  const { collectDefaultMetrics, Registry } = await import('prom-client')
+  const { collectDefaultMetrics, Registry } = await import('@prometheus-io/client')
   if (ofProcess === undefined) {
     ofProcess = new Registry()
     collectDefaultMetrics({ register: ofProcess })

@@ -1,4 +1,3 @@
-import { groupBy } from '../../base/group-by.ts'
 import type { Log } from '../../log/log.ts'
 import { writerOf } from '../../log/shared/space/volume.ts'
 import { MetadataDelta } from '../../metadata/delta.ts'
@@ -29,7 +28,7 @@ export function keepingRecords(image: MetadataImage, { logs, doubted, hasStore, 
     logs.filter((log) => log.logStartOffset < log.localLogStartOffset).map((log) => log.topicId),
   )
   for (const { id } of tieredTopics(image)) offloaded.delete(id)
-  const doubtedByTopic = doubted && groupBy(doubted, ({ topic }) => topic)
+  const doubtedByTopic = doubted && Map.groupBy(doubted, ({ topic }) => topic)
   for (const { id, name, partitions } of image.topics.byId.values()) {
     if (writerOf(name) === 'internal' || name === REMOTE_METADATA_TOPIC) continue
     if (hasStore && offloaded.has(id)) set(RESOURCE.TOPIC, name, TIERED)

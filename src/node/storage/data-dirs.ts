@@ -3,7 +3,6 @@ import { join, resolve } from 'node:path'
 import { isSameClusterId } from '../../../protocol/wire/uuid.ts'
 import type { NodeMemory } from '../../base/budgets/node-memory.ts'
 import { type Disk, DiskError } from '../../base/disk.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { type Logger, silentLogger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { randomUuid } from '../../base/random.ts'
@@ -114,7 +113,7 @@ export function storedVoters(disk: Disk, dir: string): number[] {
 /** Returns the cluster id that most of these directories have. */
 export function commonClusterId(disk: Disk, dirs: readonly string[]): string | undefined {
   const ids = dirs.flatMap((dir) => storedIdentity(disk, dir)?.clusterId ?? [])
-  return [...groupBy(ids, (id) => id).values()].sort((one, other) => other.length - one.length)[0]?.[0]
+  return [...Map.groupBy(ids, (id) => id).values()].sort((one, other) => other.length - one.length)[0]?.[0]
 }
 
 /**

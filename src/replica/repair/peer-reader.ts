@@ -3,7 +3,6 @@ import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
 import { AssertionFailure } from '../../base/assert.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
 import { TaskQueue } from '../../base/scheduling/task-queue.ts'
 import type { Timer, Timers } from '../../base/time.ts'
@@ -124,7 +123,7 @@ export class PeerReader {
       maxWaitMs: 0,
       minBytes: 0,
       maxBytes: READ_BYTES,
-      topics: [...groupBy(questions, ({ partition }) => partition.topicId)].map(([topicId, ofTopic]) => ({
+      topics: [...Map.groupBy(questions, ({ partition }) => partition.topicId)].map(([topicId, ofTopic]) => ({
         topicId,
         partitions: ofTopic.map((question) => ({ ...question, partition: question.partition.index })),
       })),

@@ -2,7 +2,6 @@
 // segments. Claims are never overwritten: the one with the highest counter holds, so that a late upload does no harm.
 // A slow copy of the store misses such short-lived names, so the content is also kept as a list under a name that stays.
 import { crc32c } from '../../../protocol/checksum.ts'
-import { groupBy } from '../../base/group-by.ts'
 import {
   checkShape,
   count,
@@ -100,7 +99,7 @@ export async function listClaims(store: ObjectStore, of?: string): Promise<Claim
 
 /** Returns the newest claim of each cluster that uses the store. */
 async function newestClaims(store: ObjectStore): Promise<Claim[]> {
-  return [...groupBy(await listClaims(store), ({ owner }) => owner).values()].map((all) => all.at(-1)!)
+  return [...Map.groupBy(await listClaims(store), ({ owner }) => owner).values()].map((all) => all.at(-1)!)
 }
 
 export async function writeClaim(store: ObjectStore, owner: string, name: string, content: ClaimContent) {

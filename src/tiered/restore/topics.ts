@@ -1,5 +1,4 @@
 // Decides which topics come back. A claim may be older than the segments, as in a slow copy of the store, or be lost.
-import { groupBy } from '../../base/group-by.ts'
 import { TaskQueue } from '../../base/scheduling/task-queue.ts'
 import { count, listed } from '../../base/words.ts'
 import type { TieringContext } from '../context.ts'
@@ -56,7 +55,7 @@ export class TopicSearch {
     const found = await Promise.all(claimed)
     const rebuilt = await this.#rebuild([...unclaimed.values()])
     // Of the topics with one name, each was deleted before the next was created.
-    const byName = [...groupBy([...found, ...rebuilt], ({ name }) => name).values()]
+    const byName = [...Map.groupBy([...found, ...rebuilt], ({ name }) => name).values()]
     for (const all of byName) all.sort((one, other) => other.seenMs - one.seenMs)
     this.#leaveOut(
       byName.flatMap((all) => all.slice(1)),

@@ -2,7 +2,6 @@ import { API_KEY } from '../../../protocol/api/index.ts'
 import type { Codec } from '../../../protocol/compression/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { PeerError } from '../../net/peer.ts'
 import { type Client, type Connection, check, errorText, type TopicMetadata } from './client.ts'
 import { ClientError } from './client-error.ts'
@@ -160,7 +159,7 @@ export class BatchSender {
 
   #sendWhatIsReady(): void {
     if (this.#failure !== undefined) return
-    const byLeader = groupBy(
+    const byLeader = Map.groupBy(
       [...this.#busy],
       ({ topic, partition }) => this.#leaders.get(topic)!.get(partition) ?? NO_LEADER,
     )

@@ -1,6 +1,5 @@
 import type { DescribeConfigsResponse } from '../../../protocol/api/32-describe-configs.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { BROKER_LOGGER, RESOURCE } from '../../metadata/image.ts'
 import { type Client, check, type Sender } from './client.ts'
 import { inParts } from './in-parts.ts'
@@ -92,7 +91,7 @@ export async function alterConfigs(
   const unsafeTopics = changes.filter(isUnsafeChange).map(({ resourceName }) => resourceName)
   guardInternalTopics('configure', unsafeTopics, options)
   const outcomes: Outcome[] = []
-  for (const [brokerId, ofBroker] of groupBy(changes, brokerIdOf))
+  for (const [brokerId, ofBroker] of Map.groupBy(changes, brokerIdOf))
     outcomes.push(...(await sendConfigChanges(await senderFor(client, brokerId), ofBroker)))
   return outcomes
 }

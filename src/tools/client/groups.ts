@@ -1,7 +1,6 @@
 // Lists, describes and deletes groups of all types.
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { type Client, type Connection, check } from './client.ts'
 import { GROUP_TYPES, type GroupInfo } from './group-types.ts'
 import { inParts } from './in-parts.ts'
@@ -70,7 +69,7 @@ export async function describeGroups(
   groups: readonly ListedGroup[],
 ): Promise<Map<string, GroupInfo>> {
   const described = new Map<string, GroupInfo>()
-  for (const [name, ofType] of groupBy(groups, ({ type }) => type)) {
+  for (const [name, ofType] of Map.groupBy(groups, ({ type }) => type)) {
     const type = GROUP_TYPES.get(name)
     if (type === undefined) continue
     const groupIds = ofType.map(({ groupId }) => groupId)

@@ -1,6 +1,5 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { type Client, errorText } from './client.ts'
 import { ClientError } from './client-error.ts'
 import { inParts } from './in-parts.ts'
@@ -60,7 +59,7 @@ export async function tryOffsetsAt(
     firstError ??= errorCode
     failed.push(errorText(partitionText(partition), errorCode))
   }
-  const leaders = groupBy(partitions, ({ leaderId }) => leaderId)
+  const leaders = Map.groupBy(partitions, ({ leaderId }) => leaderId)
   for (const partition of leaders.get(NO_LEADER) ?? []) fail(partition, ErrorCode.LEADER_NOT_AVAILABLE)
   leaders.delete(NO_LEADER)
   const ask = async (leaderId: number, led: LedPartition[]) => {

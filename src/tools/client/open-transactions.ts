@@ -1,6 +1,5 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { type Client, check } from './client.ts'
 import { ClientError } from './client-error.ts'
 import { type LedPartition, NO_LEADER, nestedInTopics, partitionKey, partitionText } from './topic-partitions.ts'
@@ -29,7 +28,7 @@ export async function openTransactions(
   client: Client,
   partitions: readonly LedPartition[],
 ): Promise<readonly OpenTransaction[]> {
-  const leaders = groupBy(partitions, ({ leaderId }) => leaderId)
+  const leaders = Map.groupBy(partitions, ({ leaderId }) => leaderId)
   for (const partition of leaders.get(NO_LEADER) ?? []) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(partition))
   const found = await Promise.all([...leaders].map(([brokerId, led]) => openTransactionsAt(client, brokerId, led)))
   return found.flat()

@@ -1,7 +1,6 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { Codec } from '../../../protocol/compression/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { groupBy } from '../../base/group-by.ts'
 import type { Connection } from './client.ts'
 import { type GuardOptions, guardInternalTopics } from './internal-topics.ts'
 import type { Outcome } from './outcomes.ts'
@@ -51,7 +50,7 @@ export async function produceBatches(
   batches: readonly BatchToProduce[],
   options: ProduceOptions,
 ): Promise<Produced[]> {
-  const byTopic = groupBy(batches, ({ topic }) => topic)
+  const byTopic = Map.groupBy(batches, ({ topic }) => topic)
   guardInternalTopics('produce', [...byTopic.keys()], options)
   const { acks, timeoutMs = leader.timeoutMs } = options
   const topicData = Array.from(byTopic, ([name, ofTopic]) => ({

@@ -1,6 +1,5 @@
 // Reads and changes which log directory of its broker a replica is in (KIP-113).
 import { API_KEY } from '../../../protocol/api/index.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { type Client, check } from './client.ts'
 import type { Outcome } from './outcomes.ts'
 import { nestedInTopics, partitionText, type TopicPartition } from './topic-partitions.ts'
@@ -36,8 +35,8 @@ export async function replicaDirsOf(client: Client, nodeId: number): Promise<Sto
  */
 export async function moveToDirs(client: Client, wanted: readonly ReplicaInDir[]): Promise<Outcome[]> {
   const outcomes: Outcome[] = []
-  for (const [nodeId, ofBroker] of groupBy(wanted, (one) => one.nodeId)) {
-    for (const [path, ofDir] of groupBy(ofBroker, ({ dir }) => dir)) {
+  for (const [nodeId, ofBroker] of Map.groupBy(wanted, (one) => one.nodeId)) {
+    for (const [path, ofDir] of Map.groupBy(ofBroker, ({ dir }) => dir)) {
       const dirs = [{ path, topics: nestedInTopics(ofDir, ({ partition }) => partition) }]
       const { results } = await (await client.broker(nodeId)).send(API_KEY.ALTER_REPLICA_LOG_DIRS, { dirs })
       for (const { topicName: topic, partitions } of results)

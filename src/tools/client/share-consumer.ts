@@ -4,7 +4,6 @@ import { ErrorCode, isRetriable } from '../../../protocol/errors.ts'
 import { type DecodedRecord, readRecords } from '../../../protocol/records/record.ts'
 import { ACKNOWLEDGE_TYPE, SESSION_EPOCH } from '../../../protocol/share/state.ts'
 import { uuidFromRandom } from '../../../protocol/wire/uuid.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { type Client, check, errorText } from './client.ts'
 import { ClientError } from './client-error.ts'
 import { intactBatches } from './fetch.ts'
@@ -67,7 +66,7 @@ export class ShareConsumer {
     else await this.#retries.after(this.#failure)
     this.#failure = undefined
     this.#watch.maybeCheck()
-    const byLeader = groupBy(await retrying(this.#client, () => this.#heartbeat()), ({ leaderId }) => leaderId)
+    const byLeader = Map.groupBy(await retrying(this.#client, () => this.#heartbeat()), ({ leaderId }) => leaderId)
     let isDrained = byLeader.size > 0
     if (byLeader.size === 0) await this.#client.pause(IDLE_MS)
     for (const assigned of byLeader.values()) {
@@ -118,7 +117,7 @@ export class ShareConsumer {
   ): Promise<boolean> {
     const about = `Group ${this.#identity.groupId}`
     const leader = await leaderOf(this.#client, assigned[0]!)
-    const byTopic = groupBy(assigned, ({ topicId }) => topicId)
+    const byTopic = Map.groupBy(assigned, ({ topicId }) => topicId)
     const { errorCode, responses } = await leader.send(API_KEY.SHARE_FETCH, {
       ...{ ...this.#identity, ...limits, shareSessionEpoch: SESSION_EPOCH.OPEN, forgottenTopicsData: [] },
       ...{ minBytes: 1, batchSize: MAX_RECORDS, shareAcquireMode: RECORD_LIMIT_MODE },

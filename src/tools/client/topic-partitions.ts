@@ -1,5 +1,4 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { type Client, type Connection, check, type TopicMetadata } from './client.ts'
 import { ClientError } from './client-error.ts'
 
@@ -85,7 +84,10 @@ export const nestedInTopics = <T extends { readonly topic: string }, P>(
   items: readonly T[],
   partitionOf: (item: T) => P,
 ): { name: string; partitions: P[] }[] =>
-  [...groupBy(items, ({ topic }) => topic)].map(([name, ofTopic]) => ({ name, partitions: ofTopic.map(partitionOf) }))
+  [...Map.groupBy(items, ({ topic }) => topic)].map(([name, ofTopic]) => ({
+    name,
+    partitions: ofTopic.map(partitionOf),
+  }))
 
 /**
  * Parses a topic name with an optional list of partitions, such as `orders` or `orders:0,2`. Throws ClientError if the

@@ -1,7 +1,6 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { TimestampType } from '../../../protocol/records/batch.ts'
 import { type DecodedRecord, readRecords } from '../../../protocol/records/record.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { type Client, check } from './client.ts'
 import { type FetchedPartition, fetchPartitions } from './fetch.ts'
 import { LeaderWatch } from './leader-watch.ts'
@@ -107,7 +106,7 @@ export class TopicReader {
     for (const position of this.positions)
       position.leaderId = this.#watch.leaders.leaderIdOf(position) ?? position.leaderId
     const unfinished = this.positions.filter(({ offset, end }) => !stopsAtEnd || offset < end)
-    const byLeader = [...groupBy(unfinished, ({ leaderId }) => leaderId).values()]
+    const byLeader = [...Map.groupBy(unfinished, ({ leaderId }) => leaderId).values()]
     const fetched = await Promise.all(
       byLeader.map((led) => this.#fetch(led, stopsAtEnd).catch((error) => this.#fail(led, error))),
     )

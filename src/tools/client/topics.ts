@@ -3,7 +3,6 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { PeerError } from '../../net/peer.ts'
 import type { Client, Sender } from './client.ts'
 import { areUnsafeConfigs, type GuardOptions, guardInternalTopics } from './internal-topics.ts'
@@ -127,7 +126,7 @@ export async function deleteRecords(
 ): Promise<TruncationOutcome[]> {
   const names = truncations.map(({ topic }) => topic)
   guardInternalTopics('truncate', names, options)
-  const byLeader = groupBy(truncations, ({ leaderId }) => leaderId)
+  const byLeader = Map.groupBy(truncations, ({ leaderId }) => leaderId)
   const outcomes = await Promise.all([...byLeader].map(([leaderId, led]) => deleteRecordsAt(client, leaderId, led)))
   return outcomes.flat().sort(byTopicAndPartition)
 }

@@ -1,4 +1,3 @@
-import { groupBy } from '../../base/group-by.ts'
 import type { Client, Connection } from '../client/client.ts'
 import { type CommittedOffset, OFFSETS_IN_PART, offsetsInParts } from '../client/group-offsets.ts'
 import { GROUP_TYPES, type GroupInfo } from '../client/group-types.ts'
@@ -29,7 +28,7 @@ async function* groupsAt(client: Client, broker: Connection, only?: ReadonlySet<
     const hasOffsets = offsets !== undefined || !GROUP_TYPES.has(type)
     return { groupId, type, state, assignor, members, isDescribed, hasOffsets, offsets: offsets ?? [] }
   }
-  for (const [type, ofType] of groupBy(listed, (group) => group.type)) {
+  for (const [type, ofType] of Map.groupBy(listed, (group) => group.type)) {
     const left = new Map(ofType.map((group) => [group.groupId, group]))
     for await (const answer of offsetsInParts(client, broker, type, GROUP_TYPES.has(type) ? [...left.keys()] : [])) {
       const group = left.get(answer.groupId)

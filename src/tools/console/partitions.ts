@@ -1,4 +1,3 @@
-import { groupBy } from '../../base/group-by.ts'
 import type { Client, TopicMetadata } from '../client/client.ts'
 import { reassignmentKey } from '../client/cluster-info.ts'
 import { tryOffsetsAt } from '../client/offsets.ts'
@@ -31,7 +30,7 @@ export async function knownOffsets(
     for (const [key, { offset }] of found) offsets.set(key, offset)
     for (const problem of failed) problems.push(problem)
   }
-  const byLeader = [...groupBy(partitions, ({ leaderId }) => leaderId).values()]
+  const byLeader = [...Map.groupBy(partitions, ({ leaderId }) => leaderId).values()]
   const leaveOut = (led: readonly LedPartition[], { message }: Error) =>
     problems.push(`${listed(led.map(partitionKey))} on broker ${led[0]!.leaderId}. ${sentence(message)}`)
   await Promise.all(byLeader.map((led) => ask(led).catch((error: Error) => leaveOut(led, error))))

@@ -1,5 +1,4 @@
 import { type OffsetTrend, TREND_STEP_MS, type Trends } from '../../../protocol/observations.ts'
-import { groupBy } from '../../base/group-by.ts'
 import type { CommittedOffset } from '../client/group-offsets.ts'
 import { NO_LEADER, partitionKey } from '../client/topic-partitions.ts'
 import type { Past, PastReplicas } from './answers.ts'
@@ -70,7 +69,7 @@ export function pastReplicasOf(brokers: ReadonlyMap<number, Trends>, partition: 
   })
   seen.sort((one, other) => one.sample - other.sample || other.partitionEpoch - one.partitionEpoch)
   return Array.from(
-    groupBy(seen, ({ sample }) => sample),
+    Map.groupBy(seen, ({ sample }) => sample),
     ([sample, replicas]) => {
       const { leader, isr, down } = replicas[0]!
       // A follower's high watermark lags a little. It stands in for that of a leader that has died since.

@@ -1,4 +1,3 @@
-import { groupBy } from '../../base/group-by.ts'
 import type { Client } from '../client/client.ts'
 import { topicConfigs } from '../client/configs.ts'
 import { OFFSET_OF, tryOffsetsAt } from '../client/offsets.ts'
@@ -28,7 +27,7 @@ async function newestTimestamps(
   for (const [key, end] of ends) if (end === 0) newest.set(key, { end, timestamp: NO_RECORD })
   const isChanged = (one: LedPartition) => ends.has(partitionKey(one)) && !newest.has(partitionKey(one))
   const isEnough = (one: LedPartition) => (newest.get(partitionKey(one))?.timestamp ?? NO_RECORD) >= enoughMs
-  const byTopic = [...groupBy(partitions, ({ topic }) => topic).values()]
+  const byTopic = [...Map.groupBy(partitions, ({ topic }) => topic).values()]
   const ask = async (most?: number) => {
     const asked = byTopic.flatMap((ofTopic) => (ofTopic.some(isEnough) ? [] : ofTopic.filter(isChanged).slice(0, most)))
     const answer = await tryOffsetsAt(client, asked, OFFSET_OF.MAX_TIMESTAMP).catch(() => undefined)
@@ -61,7 +60,7 @@ export async function lastWrites(
 /** Returns, for each topic, the time of its most recent write and its retention settings. */
 export async function topicUses(client: Client): Promise<TopicUse[]> {
   const partitions = ledPartitions(await client.topics(null))
-  const byTopic = groupBy(partitions, ({ topic }) => topic)
+  const byTopic = Map.groupBy(partitions, ({ topic }) => topic)
   const newest = await newestTimestamps(client, partitions)
   const configs = await topicConfigs(client, [...byTopic.keys()], KEYS)
   return Array.from(byTopic, ([name, ofTopic]) => {

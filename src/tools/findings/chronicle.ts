@@ -1,7 +1,6 @@
 import type { OfPartition } from '../../../protocol/journal.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { BoundedMap, pushBounded } from '../../base/bounded.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { fitCache } from '../../base/system/memory.ts'
 import { clientKey, isLookingClient, isLookingGroup } from '../../clients/identity.ts'
 import { TOGETHER_MS } from '../../journal/connections.ts'
@@ -128,7 +127,7 @@ export class Chronicle {
 
   /** The readings of applications, by `partitionKey`, oldest first. */
   get readings(): ReadonlyMap<string, readonly Reading[]> {
-    this.#byPartition ??= groupBy(
+    this.#byPartition ??= Map.groupBy(
       [...this.#readings.keys()].filter((one) => !isLook(one)),
       ({ began }) => partitionKey(began),
     )
@@ -137,7 +136,7 @@ export class Chronicle {
 
   /** Returns the readings that are certain to be of a group, oldest first. */
   readingsOf(place: OfPartition & { readonly groupId: string }): readonly Reading[] {
-    this.#byPlace ??= groupBy(
+    this.#byPlace ??= Map.groupBy(
       [...this.readings.values()].flat().filter(({ groupIds }) => groupIds.length === 1),
       ({ began, groupIds }) => placeKey(began, groupIds[0]!),
     )

@@ -1,5 +1,4 @@
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { lacksApi } from '../client/client.ts'
 import { ClientError, NotOffered } from '../client/client-error.ts'
 import { FINDING_KINDS, type Finding } from './finding.ts'
@@ -84,7 +83,7 @@ const rank = ({ severity, kind }: Finding): number =>
  * Builds a sorted report of the detected problems. The report includes only a limited number of problems of each kind.
  */
 export function reportOf(all: readonly Finding[], { sentences, failures }: Unchecked): Report {
-  const limited = (some: readonly Finding[]) => [...groupBy(some, ({ kind }) => kind).values()].flatMap(firstOfKind)
+  const limited = (some: readonly Finding[]) => [...Map.groupBy(some, ({ kind }) => kind).values()].flatMap(firstOfKind)
   const findings = limited(withOneWait(all.filter(({ isNote }) => !isNote)))
   findings.sort((one, other) => rank(one) - rank(other))
   const notes = limited(all.filter(({ isNote }) => isNote))

@@ -13,7 +13,6 @@ import type {
   TruncationEvidence,
 } from '../../../protocol/observations.ts'
 import type { DecodedRecord } from '../../../protocol/records/record.ts'
-import { groupBy } from '../../base/group-by.ts'
 import type { Client, TopicMetadata } from '../client/client.ts'
 import { ClientError, NotOffered } from '../client/client-error.ts'
 import { observationsOf, ofOtherRelease } from '../client/observations.ts'
@@ -165,7 +164,7 @@ export class Survey {
 
   /** Returns the ids of the groups that subscribe to a topic. */
   groupsOf(topic: string): string[] {
-    this.#subscriptions ??= groupBy(
+    this.#subscriptions ??= Map.groupBy(
       [...this.groups.values()].flatMap((group) => Array.from(topicsOf(group), (topic) => ({ topic, group }))),
       ({ topic }) => topic,
     )

@@ -1,7 +1,6 @@
 // Joins edited JSON with the MessagePack that it was read from. JSON does not show the type of a key or a number, so each
 // value that looks as before keeps its bytes.
 
-import { groupBy } from '../../base/group-by.ts'
 import { canonical, fitsDouble } from '../../base/json/numbers.ts'
 import {
   entriesOf,
@@ -93,7 +92,7 @@ class Join {
   /** Items have no identity. Those that look like none of the old ones are paired in their order, if the numbers agree. */
   #array(items: readonly Stored[], before: readonly Json[], after: readonly Json[]): Buffer {
     const [old, now] = [before.map(lookOf), after.map(lookOf)]
-    const unused = groupBy([...old.keys()].filter((at) => old[at] !== now[at]).reverse(), (at) => old[at])
+    const unused = Map.groupBy([...old.keys()].filter((at) => old[at] !== now[at]).reverse(), (at) => old[at])
     const kept = now.map((look, at) => (old[at] === look ? at : unused.get(look)?.pop()))
     const gone = [...unused.values()].flat().sort((one, other) => other - one)
     const changed = kept.filter((from) => from === undefined).length

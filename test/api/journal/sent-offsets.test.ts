@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { sentOffsets } from '../../../src/api/journal/sent-offsets.ts'
 import { isFileRange } from '../../../src/base/chunks.ts'
@@ -8,7 +8,7 @@ import { batchOf, LogWorld } from '../../log/world.ts'
 t.test('only whole batches count as sent, in a range of a file and in pieces that are cut anywhere', async (t) => {
   const sizes = fc.array(fc.integer({ min: 200, max: 6000 }), { minLength: 1, maxLength: 20 })
   let ranges = 0
-  const property = fc.asyncProperty(
+  const property = fc.property(
     sizes,
     fc.nat(),
     fc.nat(30_000),

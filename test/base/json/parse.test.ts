@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseExactJson } from '../../../src/base/json/parse.ts'
 import { printJson, withNumbers } from '../../../src/base/json/value.ts'
@@ -21,7 +21,7 @@ t.test('the parser accepts every text that JSON.parse accepts, and returns the s
     const own = outcome(() => withNumbers(parse(text), Number))
     return own === undefined || own === outcome(() => JSON.parse(text))
   })
-  t.doesNotThrow(() => fc.assert(agrees, { numRuns: 500 }))
+  await t.resolves(fc.assert(agrees, { numRuns: 500 }))
 })
 
 t.test('numbers keep their original notation, and object keys keep their order', async (t) => {

@@ -4,7 +4,7 @@ import { fstatSync, writeFileSync, writeSync } from 'node:fs'
 import net from 'node:net'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import type { FileRange } from '../../../src/base/chunks.ts'
 import type { DiskFile } from '../../../src/base/disk.ts'
@@ -56,7 +56,7 @@ t.test(
     const writes = fc.array(fc.array(piece, { minLength: 1, maxLength: 4 }), { minLength: 1, maxLength: 4 })
     const inMemory = ({ position, length }: { position: number; length: number }) =>
       CONTENT.subarray(position, position + length)
-    const property = fc.asyncProperty(writes, fc.boolean(), async (pieces, endsEarly) => {
+    const property = fc.property(writes, fc.boolean(), async (pieces, endsEarly) => {
       const { writer, peer } = await connected()
       const received = buffer(peer)
       const taken = pieces.map((ofWrite) => {

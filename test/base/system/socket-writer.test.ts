@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import net from 'node:net'
 import { buffer } from 'node:stream/consumers'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { descriptorOf } from '../../../src/base/system/socket-handle.ts'
 import { SocketWriter } from '../../../src/base/system/socket-writer.ts'
@@ -40,7 +40,7 @@ t.test(
 t.test('writes of any size arrive in order, and a buffer may be changed once its write callback has run', async (t) => {
   const size = fc.oneof(fc.constantFrom(0, 1, MIN_STEP_BYTES, 3 * MIN_STEP_BYTES), fc.nat(400_000))
   const writes = fc.array(fc.array(size, { minLength: 1, maxLength: 4 }), { minLength: 1, maxLength: 5 })
-  const property = fc.asyncProperty(writes, fc.boolean(), async (sizes, endsEarly) => {
+  const property = fc.property(writes, fc.boolean(), async (sizes, endsEarly) => {
     const { writer, received } = await connected()
     const chunks = sizes.map((ofWrite) => ofWrite.map((bytes) => Buffer.from(CONTENT.subarray(bytes, 2 * bytes))))
     const expected = Buffer.concat(chunks.flat())

@@ -21,7 +21,7 @@ t.test("the quorum syncs and reads while all threads of Node's pool hang", { ski
   const pipe = fs.openSync(pipePath, 'r+')
   setUrgent(quorum, true)
   t.notOk(needsSpareThread(log.path), 'a free pool needs no other thread')
-  // Unlike the bundle, the unbundled thread is an ES module, which Node 20 loads through the pool.
+  // Unlike the bundle, the unbundled thread is an ES module, which Node may load through the pool.
   await onSpareThread({ kind: 'fsync', fd: pipe })
   const threads = Number(process.env.UV_THREADPOOL_SIZE ?? 4)
   const hang = () => new Promise((resolve) => fs.read(pipe, Buffer.alloc(1), 0, 1, null, resolve))

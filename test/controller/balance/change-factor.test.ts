@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { planFactor } from '../../../src/controller/balance/change-factor.ts'
 import { copied } from '../../../src/controller/balance/plan.ts'
@@ -23,7 +23,7 @@ t.test(
         factor: fc.integer({ min: 1, max: size }),
       })
     })
-    fc.assert(
+    await fc.assert(
       fc.property(clusters, ({ size, replicas, factor }) => {
         const before = view(
           Array.from({ length: size }, () => null),

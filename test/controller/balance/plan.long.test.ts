@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { copied, planRebalance } from '../../../src/controller/balance/plan.ts'
 import {
@@ -87,7 +87,7 @@ const allMembers = views({
 })
 
 t.test('every partition keeps its replication factor, and only available brokers get new replicas', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(anyView, (view) => {
       const ids = new Set(members(view))
       for (const { from, to } of planRebalance(view)) {
@@ -102,7 +102,7 @@ t.test('every partition keeps its replication factor, and only available brokers
 t.test(
   'after a plan is applied, any two brokers differ by at most one in their replica counts and in their leader counts',
   async () => {
-    fc.assert(
+    await fc.assert(
       fc.property(allMembers, (view) => {
         const { replicas, leaders } = unevenness(after(view, planRebalance(view)))
         return replicas <= 1 && leaders <= 1
@@ -112,13 +112,13 @@ t.test(
 )
 
 t.test('a balanced cluster needs no moves', async () => {
-  fc.assert(fc.property(anyView, (view) => planRebalance(after(view, planRebalance(view))).length === 0))
+  await fc.assert(fc.property(anyView, (view) => planRebalance(after(view, planRebalance(view))).length === 0))
 })
 
 t.test(
   'planRebalance() proposes the same replica moves regardless of the order in which brokers and partitions are listed',
   async () => {
-    fc.assert(
+    await fc.assert(
       fc.property(anyView, (view) => {
         const turned = { brokers: view.brokers.toReversed(), partitions: view.partitions.toReversed() }
         return JSON.stringify(planRebalance(view)) === JSON.stringify(planRebalance(turned))
@@ -130,7 +130,7 @@ t.test(
 t.test(
   'a broker that is being drained loses every replica that another broker can take, but a briefly absent broker keeps its replicas',
   async () => {
-    fc.assert(
+    await fc.assert(
       fc.property(anyView, (view) => {
         const ids = members(view)
         const role = new Map(view.brokers.map((broker) => [broker.id, broker.role]))
@@ -149,7 +149,7 @@ t.test(
 
 t.test('replicas of a partition are in different racks if there are enough racks', async () => {
   const shape = { role: fc.constant('member' as const), bytes: fc.nat(1000), maxFactor: 3 }
-  fc.assert(
+  await fc.assert(
     fc.property(views({ ...shape, racks: fc.constantFrom('x', 'y', 'z') }), (view) => {
       const rackOf = new Map(view.brokers.map(({ id, rack }) => [id, rack]))
       const racks = new Set(rackOf.values()).size
@@ -175,7 +175,7 @@ t.test('a new broker gets its share of the replicas with as few replica moves as
     count: fc.integer({ min: 1, max: 60 }),
     seed: fc.nat(),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, ({ brokers, count, seed }) => {
       const old = Array.from({ length: brokers }, (_, i) => member(i + 1))
       const before = balanced(old, count, 3, seed)
@@ -201,7 +201,7 @@ t.test(
       count: fc.integer({ min: 1, max: 60 }),
       seed: fc.nat(),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, ({ size, count, seed }) => {
         const old = Array.from({ length: 3 * size }, (_, i) => member(i + 1, `r${i % 3}`))
         const before = balanced(old, count, 3, seed)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { commitOf, Harness, subscription, type Watched } from './harness.ts'
@@ -182,7 +182,7 @@ t.test(
   'with any sequence of requests a group stays consistent, answers all requests and survives a restart',
   async (t) => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.constantFrom(3, 5, 9),
         fc.constantFrom(0, 3000),
         fc.array(step, { minLength: 10, maxLength: 60 }),
@@ -220,7 +220,7 @@ t.test(
 
 t.test('when all clients stop, every waiting request is answered and the group becomes empty', async (t) => {
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom(3, 9), fc.array(step, { minLength: 5, maxLength: 40 }), async (version, steps) => {
+    fc.property(fc.constantFrom(3, 9), fc.array(step, { minLength: 5, maxLength: 40 }), async (version, steps) => {
       const g = await Harness.start()
       const clients = new TestClients(g, version)
       for (const step of steps) await clients.take(step)
@@ -239,7 +239,7 @@ t.test(
   'once all clients follow the protocol, the group becomes Stable with all of them in the same generation',
   async (t) => {
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom(3, 5, 9), fc.array(step, { maxLength: 30 }), async (version, steps) => {
+      fc.property(fc.constantFrom(3, 5, 9), fc.array(step, { maxLength: 30 }), async (version, steps) => {
         const g = await Harness.start()
         const clients = new TestClients(g, version)
         for (const step of steps) await clients.take(step)

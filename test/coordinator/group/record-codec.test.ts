@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { DecodeError } from '../../../protocol/errors.ts'
 import { encodeGroupRecord } from '../../../protocol/group/index.ts'
@@ -60,7 +60,7 @@ const record: fc.Arbitrary<GroupRecord> = fc.oneof(
 )
 
 t.test('encoded records decode to the same value', async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(record, (record) => {
       const { key, value } = groupRecordCodec.encode(record)
       t.same(groupRecordCodec.decode(key, value), record)

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import type { Partitions } from '../../../src/coordinator/group/modern/partitions.ts'
 import { simpleAssignor } from '../../../src/coordinator/group/share/assignor.ts'
@@ -39,6 +39,6 @@ t.test(
           assert(partitions.every((one) => target.get(topicId)?.includes(one)))
       }
     })
-    t.doesNotThrow(() => fc.assert(property, { numRuns: 100 }))
+    await t.resolves(fc.assert(property, { numRuns: 100 }))
   },
 )

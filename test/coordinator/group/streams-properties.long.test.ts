@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { withEpoch } from '../../../src/coordinator/group/modern/partitions.ts'
@@ -49,7 +49,7 @@ t.test(
           total(ranges.filter(({ isStateful }) => isStateful)) * Math.min(standbys, processIds.length - 1)
       )
     })
-    t.doesNotThrow(() => fc.assert(property, { numRuns: 300 }))
+    await t.resolves(fc.assert(property, { numRuns: 300 }))
   },
 )
 
@@ -126,7 +126,7 @@ t.test(
   async (t) => {
     const kinds = fc.constantFrom('beat', 'beat', 'beat', 'release', 'release', 'lose', 'fail', 'leave', 'restart')
     const steps = fc.array(fc.tuple(kinds, fc.nat(3)), { minLength: 20, maxLength: 60 })
-    const property = fc.asyncProperty(steps, async (steps) => {
+    const property = fc.property(steps, async (steps) => {
       const prepare = (g: Harness) => {
         g.setTopic('counts', 3)
         g.groupConfigs.set('streams.num.standby.replicas', '1')

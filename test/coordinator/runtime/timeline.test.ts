@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { Timeline, TimelineMap } from '../../../src/coordinator/runtime/timeline.ts'
 
@@ -39,7 +39,7 @@ const action: fc.Arbitrary<Action> = fc.oneof(
 t.test(
   'the latest and the committed contents of a TimelineMap match a reference model that copies the whole map',
   async () => {
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 40 }), (actions) => {
         const timeline = new Timeline()
         const map = new TimelineMap<string, number>(timeline)

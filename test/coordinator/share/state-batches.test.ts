@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import type { StateBatch } from '../../../protocol/share/state.ts'
 import { applyBatches, combineBatches } from '../../../src/coordinator/share/state-batches.ts'
@@ -25,7 +25,7 @@ t.test(
         assert(gap > 0 || (gap === 0 && rankOf(next) !== rankOf(combined[place]!)))
       }
     })
-    t.doesNotThrow(() => fc.assert(property, { numRuns: 300 }))
+    await t.resolves(fc.assert(property, { numRuns: 300 }))
   },
 )
 
@@ -37,7 +37,7 @@ t.test(
       const fields = (batches: StateBatch[]) => batches.map((one) => [one.firstOffset, one.lastOffset, rankOf(one)])
       assert.deepEqual(fields(applied), fields(combineBatches([...earlier, ...changes], startOffset)))
     })
-    t.doesNotThrow(() => fc.assert(property, { numRuns: 300 }))
+    await t.resolves(fc.assert(property, { numRuns: 300 }))
   },
 )
 

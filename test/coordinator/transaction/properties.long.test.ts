@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { TransactionDescription } from '../../../src/coordinator/transaction/ports.ts'
@@ -163,7 +163,7 @@ const scenario = fc.record({
 
 t.test('each transaction has the same outcome in all of its partitions after any sequence of failures', async (t) => {
   await fc.assert(
-    fc.asyncProperty(scenario, async ({ versions: [clientVersion, serverVersion], steps }) => {
+    fc.property(scenario, async ({ versions: [clientVersion, serverVersion], steps }) => {
       const world = new World(serverVersion)
       const clients = Array.from({ length: CLIENTS }, (_, i) => new Client(world, IDS[i % 2]!, clientVersion))
       for (const step of steps) await take(world, clients, step)

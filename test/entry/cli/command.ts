@@ -33,7 +33,6 @@ interface Streams {
  * command.
  */
 const current = new AsyncLocalStorage<Streams>()
-let runningCommands = 0
 
 for (const name of ['stdin', 'stdout', 'stderr'] as const) {
   const get = Object.getOwnPropertyDescriptor(process, name)!.get!
@@ -50,14 +49,8 @@ export async function runCommand(
 ): Promise<CommandResult> {
   const stdin = input instanceof Readable ? input : Readable.from([Buffer.from(input)])
   const streams = { stdin, stdout: new Output(), stderr: new Output() }
-  runningCommands++
-  try {
-    const succeeded = await current.run(streams, () => runProgram(args))
-    return { code: succeeded ? 0 : 1, stdout: streams.stdout.text, stderr: streams.stderr.text }
-  } finally {
-    // On Node 20 the storage tracks every promise, which would slow down all later files of the process.
-    if (--runningCommands === 0) current.disable()
-  }
+  const succeeded = await current.run(streams, () => runProgram(args))
+  return { code: succeeded ? 0 : 1, stdout: streams.stdout.text, stderr: streams.stderr.text }
 }
 
 /** Splits a command line into its arguments, and removes single quotes as a shell does. */

@@ -94,7 +94,7 @@ t.test(
   { skip: withoutSignals },
   async (t) => {
     const { folder, cache, usesCache, runBroker } = copyOfProgram(t)
-    // In Node 24, bytecode does not depend on the size of the heap.
+    // Bytecode does not depend on the size of the heap.
     const flag = '--no-opt'
     rmSync(cache)
     await runBroker(flag)

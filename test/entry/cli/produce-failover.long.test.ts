@@ -1,6 +1,6 @@
 // `produce` has several requests in flight while leaders are killed and moved, and while requests fail.
 import { Readable } from 'node:stream'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
@@ -69,7 +69,7 @@ t.test('whichever requests fail, order holds, and an error states a true count',
     faults: fc.array(fc.option(fc.constantFrom(...FAULTS)), { minLength: STEPS, maxLength: STEPS }),
   })
   const [lines, width] = [16_000, 1000]
-  for (const { acks, partitions, faults } of fc.sample(cases, 12)) {
+  for (const { acks, partitions, faults } of await fc.sample(cases, { numRuns: 12 })) {
     const title = `acks=${acks}, ${partitions} partitions, ${faults}`
     await using broker = await startBroker({ topics: { a: partitions }, logLevel: 'error' })
     const disturb = async (step: number) => {

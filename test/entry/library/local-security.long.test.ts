@@ -87,7 +87,7 @@ t.test(
 t.test('a broker that starts without TLS and SASL does not load the TLS and SASL code', async (t) => {
   const loaded = (await scriptsLoadedByBroker()).split('\n')
   t.ok(loaded.includes('node:net') && loaded.some((url) => url.endsWith('/src/net/server.ts')))
-  const ofSecurity = /[:/_]tls(_wrap|\.js|$|\/(?!config\.js))|^node:https|node-forge|jose|local-security/
+  const ofSecurity = /[:/_]tls(_wrap|\.ts|$|\/(?!config\.ts))|^node:https|node-forge|jose|local-security/
   t.strictSame(
     loaded.filter((url) => ofSecurity.test(url)),
     [],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { setTimeout as work } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { valuesOf } from '../../tools/controls/setup.ts'
 import { type Body, billingWith, MAILER, openFixture } from './setup.ts'
@@ -43,7 +43,7 @@ t.test('each test of a suite has the result that it has alone', async (t) => {
   const all = { minLength: leaving.length, maxLength: leaving.length }
   const sequel = fc.record({ isPlain: fc.boolean(), next: fc.constantFrom(...looking) })
   await fc.assert(
-    fc.asyncProperty(fc.shuffledSubarray(leaving, all), fc.array(sequel, all), async (order, sequels) => {
+    fc.property(fc.shuffledSubarray(leaving, all), fc.array(sequel, all), async (order, sequels) => {
       for (const [at, { isPlain, next }] of sequels.entries()) {
         for (const title of [order[at]!, next]) {
           const [passes, body] = TESTS[title]

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { segmentFile } from '../../../src/log/file-names.ts'
 import { runAtOnce } from '../../../src/log/files/disk-work.ts'
@@ -45,7 +45,7 @@ t.test('no change that a log makes itself looks foreign after a kill', async (t)
   const history = fc.array(fc.tuple(fc.constantFrom('append', 'append', 'kill', ...Object.keys(steps)), fc.nat(5)), {
     size: 'medium',
   })
-  for (const [drawn, preallocate] of fc.sample(fc.tuple(history, fc.boolean()), 60)) {
+  for (const [drawn, preallocate] of await fc.sample(fc.tuple(history, fc.boolean()), { numRuns: 60 })) {
     const w = listedLog(preallocate)
     const foreign = []
     for (const [name, n] of [...drawn, ['kill', 0] as const]) {

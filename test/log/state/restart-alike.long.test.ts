@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { batch, configWith, LogWorld, NOW_MS } from '../world.ts'
 
@@ -37,7 +37,7 @@ async function restart(world: LogWorld, how: 'reopenClean' | 'reopenUnclean'): P
 }
 
 t.test('a log gets the same segments and indexes with and without restarts, under any topic config', async (t) => {
-  const property = fc.asyncProperty(configs, steps, async (config, steps) => {
+  const property = fc.property(configs, steps, async (config, steps) => {
     const [steady, restarted] = [new LogWorld(config), new LogWorld(config)]
     let timestamp = NOW_MS
     for (const step of steps) {

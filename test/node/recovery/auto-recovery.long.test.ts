@@ -1,6 +1,6 @@
 import { cpSync, existsSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import type { Running } from '../../../src/entry/library/common.ts'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
@@ -176,7 +176,7 @@ for (const [layout, runs] of Object.entries(LAYOUTS) as [Layout, number][]) {
         ['stopped', [EVERYTHING], 3, 'stop'],
         ['stopped', [EVERYTHING], 0, 'stop'],
         ['stopped', [EVERYTHING], 3, 'kill'],
-        ...fc.sample(cases, RUNS || runs),
+        ...(await fc.sample(cases, { numRuns: RUNS || runs })),
       ] as const) {
         replaces = !replaces
         rmSync(dir, { recursive: true, force: true })

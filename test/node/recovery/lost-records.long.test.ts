@@ -1,7 +1,7 @@
 // A developer's directory is damaged in one way. No reader passes the loss until the developer has accepted it.
 import { cpSync, existsSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Kafka, logLevel } from 'kafkajs'
 import t from 'tap'
 import { batches } from '../../../protocol/records/batch.ts'
@@ -110,7 +110,7 @@ t.test('no reader passes a loss or gets an aborted record, until the printed com
   t.setTimeout(120_000 + RUNS * 5000)
   const dir = join(home, 'tried')
   let commands = 0
-  for (const [round, drawn] of fc.sample(damages, RUNS).entries()) {
+  for (const [round, drawn] of (await fc.sample(damages, { numRuns: RUNS })).entries()) {
     rmSync(dir, { recursive: true, force: true })
     cpSync(copies[drawn.copy], dir, { recursive: true })
     const title = `${drawn.copy}: ${damage(dir, drawn)}`

@@ -1,6 +1,6 @@
 import { cpSync, existsSync, readFileSync, renameSync, rmSync, statSync, truncateSync } from 'node:fs'
 import { basename, dirname, extname, join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { livePaths } from '../../live-paths.ts'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { decodeCleanShutdown, encodeCleanShutdown } from '../../../protocol/checkpoint/clean-shutdown.ts'
 import {
@@ -59,7 +59,7 @@ t.test('malformed checkpoints are refused', async (t) => {
 t.test('a leader epoch checkpoint has a line for each epoch', async (t) => {
   t.equal(encodeLeaderEpochCheckpoint([{ epoch: 0, startOffset: 0 }]), '0\n1\n0 0\n')
   const entries = fc.array(fc.record({ epoch: fc.nat(), startOffset: fc.nat(Number.MAX_SAFE_INTEGER) }))
-  fc.assert(
+  await fc.assert(
     fc.property(entries, (list) => {
       t.same(decodeLeaderEpochCheckpoint(encodeLeaderEpochCheckpoint(list)), list)
     }),

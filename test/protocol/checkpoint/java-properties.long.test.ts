@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { formatJavaProperties, javaDate, parseJavaProperties } from '../../../protocol/checkpoint/java-properties.ts'
 import { DecodeError } from '../../../protocol/errors.ts'
@@ -73,7 +73,7 @@ t.test('parseJavaProperties decodes a Buffer as Latin-1 text', async (t) => {
 
 t.test('written properties are ASCII and are read back unchanged', async () => {
   const text = fc.string({ unit: 'binary', maxLength: 12 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.tuple(text, text), { selector: ([key]) => key }), (entries) => {
       const written = formatJavaProperties(entries, ['', 'comment'])
       t.same(read(written), entries)
@@ -83,7 +83,7 @@ t.test('written properties are ASCII and are read back unchanged', async () => {
 })
 
 t.test('parsing arbitrary text as properties either succeeds or throws DecodeError', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom(...'\\\n\r =:#!\tu0aF') }), (text) => {
       try {
         parseJavaProperties(text)

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { createRequire } from 'node:module'
 import { crc32, gunzipSync, gzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { Compressor } from '../../../protocol/compression/compressor.ts'
 import {
@@ -15,9 +15,7 @@ import {
   isCodec,
 } from '../../../protocol/compression/index.ts'
 import { xxhash32 } from '../../../protocol/compression/xxhash32.ts'
-import { compressZstdWasm } from '../../../protocol/compression/zstd-encoder.ts'
 import { isOneFrame } from '../../../protocol/compression/zstd-frame.ts'
-import { hasZstdSteps } from '../../../protocol/compression/zstd-steps.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 
 const CODECS = [Codec.NONE, Codec.GZIP, Codec.SNAPPY, Codec.LZ4, Codec.ZSTD]
@@ -48,7 +46,7 @@ t.test('codecs have names and ids, and unknown ids are refused', async (t) => {
 
 for (const codec of CODECS) {
   t.test(`${codecName(codec)}: compressed data is decompressed to the same bytes`, async (t) => {
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 3000 }), fc.constantFrom(1, 50), (bytes, times) => {
         const data = Buffer.concat(Array(times).fill(Buffer.from(bytes)))
         return decompress(codec, compress(codec, data)).equals(data)
@@ -88,8 +86,8 @@ for (const codec of CODECS) {
           return found === ErrorCode.UNKNOWN_SERVER_ERROR || found === ErrorCode.MESSAGE_TOO_LARGE
         }
       }
-      fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => read(Buffer.from(bytes))))
-      fc.assert(
+      await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => read(Buffer.from(bytes))))
+      await fc.assert(
         fc.property(fc.nat(compressed.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
           const damaged = Buffer.from(compressed)
           damaged[at]! ^= flip
@@ -97,7 +95,7 @@ for (const codec of CODECS) {
         }),
         { numRuns: 300 },
       )
-      fc.assert(fc.property(fc.nat(compressed.length - 1), (length) => read(compressed.subarray(0, length))))
+      await fc.assert(fc.property(fc.nat(compressed.length - 1), (length) => read(compressed.subarray(0, length))))
     },
   )
 
@@ -261,8 +259,12 @@ t.test(
 
 const decompressZstd = (data: Buffer, maxBytes: number) => decompress(Codec.ZSTD, data, { maxBytes })
 
-t.test('concatenated zstd frames are decompressed, including frames from the WebAssembly encoder', async (t) => {
-  const frames = [compress(Codec.ZSTD, LARGE), hex('502a4d18 03000000 010203'), compressZstdWasm(TEXT, -5)]
+t.test('concatenated zstd frames are decompressed', async (t) => {
+  const frames = [
+    compress(Codec.ZSTD, LARGE),
+    hex('502a4d18 03000000 010203'),
+    compress(Codec.ZSTD, TEXT, { level: -5 }),
+  ]
   t.ok(decompressZstd(Buffer.concat(frames), 1e9).equals(Buffer.concat([LARGE, TEXT])))
 })
 
@@ -284,7 +286,7 @@ for (const codec of [Codec.GZIP, Codec.SNAPPY, Codec.LZ4, Codec.ZSTD]) {
       const row = Buffer.alloc(1_000_000, 'odradek')
       for (let index = 0; index < 20; index++) compressor.write(row, 0, row.length)
       const compressed = compressor.finish()
-      t.equal(compressor.codec, codec === Codec.ZSTD && !hasZstdSteps() ? Codec.GZIP : codec)
+      t.equal(compressor.codec, codec)
       if (compressor.codec === Codec.ZSTD)
         t.same([isOneFrame(compressed), compressed.readBigUInt64LE(6)], [true, 20_000_000n])
       let crc = 0

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { uncompressSync as lz4Uncompress } from 'lz4-napi'
 import t from 'tap'
 import { Compressor } from '../../../protocol/compression/compressor.ts'
@@ -55,7 +55,7 @@ function withoutPackages<T>(work: () => T): T {
 }
 
 t.test('our own block decoders read what the lz4 and snappy packages have compressed', async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...CODECS), data, fc.constantFrom(1, 1, 40), (codec, part, times) => {
       const plain = Buffer.concat(Array(times).fill(part))
       const compressed = compress(codec, plain)
@@ -69,7 +69,7 @@ t.test('our own block decoders read what the lz4 and snappy packages have compre
 t.test(
   'for a damaged or truncated snappy or lz4 frame, decompressToScratch() gives the same bytes or error as decompress() with the option strict: true',
   async (t) => {
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...CODECS), data, edits, fc.nat(3), (codec, plain, changes, cut) => {
         const whole = Buffer.from(compress(codec, plain))
         for (const [at, byte] of changes) whole[at % whole.length] = byte
@@ -92,7 +92,7 @@ t.test(
     const earlier = Buffer.alloc(100, 7)
     const block = fc.array(fc.oneof(fc.nat(255), fc.nat(20), fc.constant(255)), { maxLength: 40 }).map(Buffer.from)
     let decodable = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom('lz4', 'snappy'), block, fc.nat(400), (codec, bytes, maxBytes) => {
         scratch.clear()
         scratch.add(earlier)

@@ -1,4 +1,3 @@
-// These tests are skipped before Node 22.15, where node:zlib has no zstd.
 import { execFileSync } from 'node:child_process'
 import * as zlib from 'node:zlib'
 import t from 'tap'
@@ -8,7 +7,6 @@ import { canDecodeNatively, nativePieces } from '../../../protocol/compression/z
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { ODD_ZSTD_FRAME } from './odd-zstd-frame.ts'
 
-const options = { skip: !('zstdCompressSync' in zlib) && 'this Node has no zstd' }
 /** The numeric ids by which libzstd's encoder identifies three of its parameters. */
 const [LEVEL, HAS_CONTENT_SIZE, HAS_CHECKSUM] = [100, 200, 201]
 
@@ -51,21 +49,16 @@ function flipped(frame: Buffer, bit: number): Buffer {
   return copy
 }
 
-t.test(
-  "Node's zstd decodes valid frames of every size without falling back to the WebAssembly decoder",
-  options,
-  async (t) => {
-    for (const bytes of [0, 1, 255, 256, 16_384, 16_385, 70_000, 2 ** 20, 2 ** 21 + 1]) {
-      const text = textOf(bytes)
-      const decodes = (frame: Buffer) => canDecodeNatively(frame) && joined(nativePieces(frame, true)).equals(text)
-      t.ok(framesOf(text, 1).every(decodes), `${bytes} bytes`)
-    }
-  },
-)
+t.test("Node's zstd decodes valid frames of every size without falling back to the WebAssembly decoder", async (t) => {
+  for (const bytes of [0, 1, 255, 256, 16_384, 16_385, 70_000, 2 ** 20, 2 ** 21 + 1]) {
+    const text = textOf(bytes)
+    const decodes = (frame: Buffer) => canDecodeNatively(frame) && joined(nativePieces(frame, true)).equals(text)
+    t.ok(framesOf(text, 1).every(decodes), `${bytes} bytes`)
+  }
+})
 
 t.test(
   'the native and the WebAssembly zstd decoder give the same result or error for a frame that is truncated or followed by extra bytes',
-  options,
   async (t) => {
     for (const frame of framesOf(textOf(100), 3)) {
       const cut = Array.from({ length: frame.length - 1 }, (_, at) => frame.subarray(0, at + 1))
@@ -77,7 +70,6 @@ t.test(
 
 t.test(
   'the native zstd decoder and the WebAssembly decoder return the same bytes or the same error for a frame with one flipped bit',
-  options,
   async (t) => {
     // The native and WebAssembly decoders are known to disagree about corrupt Huffman-coded data. So compress at level
     // -2, which uses no Huffman coding.
@@ -91,7 +83,6 @@ t.test(
 
 t.test(
   'if the native zstd decoder fails partway through a frame, the retry with the WebAssembly decoder skips the bytes that were already returned',
-  options,
   async (t) => {
     const text = textOf(3 * 2 ** 20)
     const frame = framesOf(text, 1)[3]!
@@ -105,7 +96,6 @@ t.test(
 
 t.test(
   'for a frame with a damaged Huffman stream, the strict flag of zstdPieces() does not change whether decoding succeeds',
-  options,
   async (t) => {
     t.throws(() => joined(wasmPieces(ODD_ZSTD_FRAME, true)), /cannot decompress zstd/)
     const accepted = verdictOf(zstdPieces(ODD_ZSTD_FRAME, true))
@@ -113,7 +103,7 @@ t.test(
   },
 )
 
-t.test('a kept encoder writes the same frames as a new one, whatever came before', options, async (t) => {
+t.test('a kept encoder writes the same frames as a new one, whatever came before', async (t) => {
   const inputs = [0, 1, 16_000, 2 ** 20, 2 ** 20 + 1, 300].flatMap((bytes) => [textOf(bytes), random.bytes(bytes)])
   const cases = inputs.flatMap((data) => [3, -5, 1, 5].map((level) => ({ data, level })))
   const frames = cases.map(({ data, level }) => compressZstd(data, level))
@@ -125,7 +115,7 @@ t.test('a kept encoder writes the same frames as a new one, whatever came before
   )
 })
 
-t.test('zstd is still written if the private function of a stream is gone or does nothing', options, async (t) => {
+t.test('zstd is still written if the private function of a stream is gone or does nothing', async (t) => {
   const encoder = new URL('../../../protocol/compression/zstd-encoder.ts', import.meta.url)
   for (const handle of ['undefined', '{ writeSync() {} }']) {
     const program = `import zlib from 'node:zlib'

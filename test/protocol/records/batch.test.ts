@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import {
@@ -79,7 +79,7 @@ t.test('the checksum does not cover the base offset and the leader epoch', async
 
 t.test('the checksum of a batch covers all bytes that follow the checksum field', async (t) => {
   const size = golden('v2_none').length
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: BatchField.ATTRIBUTES, max: size - 1 }),
       fc.integer({ min: 1, max: 255 }),
@@ -143,7 +143,7 @@ t.test(
     )
     t.ok([...batches(log)].every((batch, index) => batch.bytes.equals(all[index]!) && batch.verifyCrc()))
     const starts = [0, ...all.map((_, index) => all.slice(0, index + 1).reduce((sum, entry) => sum + entry.length, 0))]
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(log.length), (end) => {
         const whole = starts.filter((start, index) => index > 0 && start <= end).length
         return [...batches(log, 0, end)].length === whole && [...batches(log.subarray(0, end))].length === whole
@@ -175,7 +175,7 @@ t.test('reading a batch with an impossible size or magic byte throws CORRUPT_MES
 })
 
 t.test('reading arbitrary bytes as batches either finishes or throws CORRUPT_MESSAGE', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
       try {
         for (const batch of batches(Buffer.from(bytes))) batch.verifyCrc()
@@ -189,7 +189,7 @@ t.test('reading arbitrary bytes as batches either finishes or throws CORRUPT_MES
 
 t.test('64-bit integers are read exactly if they fit in 53 bits, and are rounded otherwise', async (t) => {
   const bytes = Buffer.alloc(8)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.maxSafeInteger(), (value) => {
       writeInt64(bytes, value, 0)
       return bytes.readBigInt64BE() === BigInt(value) && readInt64(bytes, 0) === value

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { crc32 } from '../../../protocol/checksum.ts'
 import { Codec, compress } from '../../../protocol/compression/index.ts'
@@ -40,7 +40,7 @@ for (const magic of MAGICS) {
     })
 
     t.test(`legacy messages are unchanged after encoding and decoding (magic ${magic}, ${name})`, async () => {
-      fc.assert(
+      await fc.assert(
         fc.property(anyRecords, (records) => {
           const set = buildMessageSet({ magic, codec, records })
           t.same(read(set), asRead(magic, records))

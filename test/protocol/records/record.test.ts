@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { Codec, compress } from '../../../protocol/compression/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
@@ -62,7 +62,7 @@ for (const [name, codec] of Object.entries(CODECS)) {
   t.test(
     `${name}: readRecords returns the records that buildBatch encoded, and scanRecords reports the timestamp range and whether any key is null`,
     async () => {
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(anyRecord, { maxLength: 20 }), (records) => {
           const batch = BatchView.at(buildBatch({ ...HEADER, codec, records }))
           const scan = scanRecords(BatchView.at(buildBatch({ ...HEADER, records })))
@@ -147,13 +147,13 @@ t.test('a batch from which all records were removed keeps its header', async (t)
 
 t.test('varints and varlongs of every size survive a round trip', async (t) => {
   const buffer = Buffer.alloc(10)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer(), (value) => {
       const end = writeVarint(buffer, value, 0)
       return end === sizeOfVarint(value) && new Cursor(buffer, 0, end).varint() === value
     }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.integer({ min: -(2 ** 52), max: 2 ** 52 }), fc.integer()), (value) => {
       const end = writeVarlong(buffer, value, 0)
       return end === sizeOfVarlong(value) && new Cursor(buffer, 0, end).varlong() === value
@@ -210,7 +210,7 @@ t.test('any negative key length means null', async (t) => {
 })
 
 t.test('reading arbitrary bytes as records either succeeds or throws INVALID_RECORD', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), fc.integer({ min: -1, max: 6 }), (bytes, count) => {
       const batch = batchAround(Buffer.from(bytes), count)
       const outcome = (run: () => unknown) => {

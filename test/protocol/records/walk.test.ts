@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { Codec, compress } from '../../../protocol/compression/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
@@ -65,7 +65,7 @@ const equal = (one: unknown, other: unknown) => JSON.stringify(one) === JSON.str
 t.test(
   'walkRecords and filterRecords find all records, even if a record spans chunks of decompressed data',
   async () => {
-    fc.assert(
+    await fc.assert(
       fc.property(anyRecords, anySizes, fc.boolean(), (records, sizes, verify) => {
         const plain = buildBatch({ baseOffset: 7, records })
         const all = [...readRecords(BatchView.at(plain))]
@@ -88,7 +88,7 @@ t.test('walkRecords with verify refuses the same damaged records as scanRecords'
     }
   }
   const damage = fc.record({ at: fc.nat(), byte: fc.nat(255), extra: fc.integer({ min: -3, max: 3 }) })
-  fc.assert(
+  await fc.assert(
     fc.property(anyRecords, anySizes, damage, (records, sizes, { at, byte, extra }) => {
       const plain = buildBatch({ records })
       const whole = plain.subarray(BatchField.RECORDS)

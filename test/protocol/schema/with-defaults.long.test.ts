@@ -1,5 +1,5 @@
 import { deepStrictEqual } from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { isOptional, type Type } from '../../../protocol/schema/types.ts'
 import { withDefaults } from '../../../protocol/schema/with-defaults.ts'
@@ -21,14 +21,14 @@ function thinned(type: Type, value: unknown, omits: () => boolean): unknown {
 t.test('every message gets the defaults that the wire gives it', async (t) => {
   for (const message of (await allMessages()).values()) {
     const version = message.newest
-    const choices = fc.infiniteStream(fc.boolean())
+    const choices = fc.iterator(fc.boolean(), { minLength: Number.POSITIVE_INFINITY })
     const property = fc.property(arbitraryMessage(message.layout(version)), choices, (whole, omitted) => {
-      const body = thinned(message.struct, whole, () => omitted.next().value)
+      const body = thinned(message.struct, whole, () => omitted.next().value!)
       const writer = new Writer()
       message.encode(writer, version, body as never)
       const overTheWire = message.decode(new Reader(writer.finishContiguous()), version)
       deepStrictEqual(withDefaults(message, version, body), overTheWire)
     })
-    t.doesNotThrow(() => fc.assert(property, { numRuns: 5 }), message.name)
+    await t.resolves(fc.assert(property, { numRuns: 5 }), message.name)
   }
 })

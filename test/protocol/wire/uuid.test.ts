@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   isUuid,
@@ -43,5 +43,5 @@ t.test('the text form of any UUID is the base64url encoding of its bytes', async
     }
     return true
   })
-  t.doesNotThrow(() => fc.assert(property))
+  await t.resolves(fc.assert(property))
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { DecodeError, EncodeError } from '../../../protocol/errors.ts'
 import { MAX_EMPTY_ELEMENTS, Reader } from '../../../protocol/wire/reader.ts'
@@ -103,7 +103,7 @@ t.test('primitive types are encoded as in the Kafka protocol', (t) => {
   t.end()
 })
 
-t.test('varints and varlongs survive a round trip', (t) => {
+t.test('varints and varlongs survive a round trip', async (t) => {
   const property = fc.property(fc.integer(), fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), (int, long) => {
     const reader = read(
       hex((w) => {
@@ -114,7 +114,7 @@ t.test('varints and varlongs survive a round trip', (t) => {
     )
     return reader.varint() === int && reader.uvarint() === int >>> 0 && reader.varlong() === long
   })
-  t.doesNotThrow(() => fc.assert(property))
+  await t.resolves(fc.assert(property))
   t.throws(() => read('ffffffffff01').uvarint(), DecodeError)
   t.throws(() => read('ffffffffffffffffffff01').varlong(), DecodeError)
   t.end()
@@ -200,7 +200,7 @@ t.test('Reader.bytes returns a slice of the input buffer, not a copy', (t) => {
   t.end()
 })
 
-t.test('the bytes that a Writer produces do not depend on the size of its first buffer', (t) => {
+t.test('the bytes that a Writer produces do not depend on the size of its first buffer', async (t) => {
   const property = fc.property(fc.integer({ min: 1, max: 64 }), fc.string({ unit: 'binary' }), (firstChunk, text) => {
     const write = (w: Writer) => {
       w.boolean(true)
@@ -213,7 +213,7 @@ t.test('the bytes that a Writer produces do not depend on the size of its first 
     }
     return hex(write, firstChunk) === hex(write, 4096)
   })
-  t.doesNotThrow(() => fc.assert(property))
+  await t.resolves(fc.assert(property))
   t.end()
 })
 

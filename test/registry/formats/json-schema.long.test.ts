@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import type { Json } from '../../../src/registry/formats/json.ts'
 import { interpret } from '../../../src/registry/formats/json-schema/pattern-interpreter.ts'
@@ -184,7 +184,7 @@ t.test("the registry's own regular expression interpreter gives the same results
     const budget = new Budget(1e7, (excess) => new Error(excess))
     return interpret(pattern, budget)(value, budget) === new RegExp(pattern, 'u').test(value)
   })
-  t.doesNotThrow(() => fc.assert(agrees, { numRuns: 300 }))
+  await t.resolves(fc.assert(agrees, { numRuns: 300 }))
 })
 
 t.test('a $ref may point to the meta-schema of a JSON Schema draft', async (t) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseJson, printJson } from '../../../src/registry/formats/json.ts'
 import { type Schema, ValueError } from '../../../src/registry/formats/schema.ts'
@@ -72,7 +72,7 @@ t.test('any JSON number either keeps all its digits when it is encoded and decod
       return back === undefined || isSame(given, back)
     }),
   )
-  t.doesNotThrow(() =>
+  await t.resolves(
     fc.assert(holds, {
       numRuns: Number(process.env.PROPERTY_RUNS ?? 300),
     }),

@@ -1,5 +1,5 @@
 import { deepStrictEqual } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { shortestFloat } from '../../../src/base/json/numbers.ts'
 import { decodeMessage } from '../../../src/registry/formats/protobuf/decode.ts'
@@ -79,7 +79,7 @@ t.test('a message is decoded as Protobuf-ES decodes it, also with repeated, pack
     )
     deepStrictEqual(JSON.stringify(decodeMessage(type, registry, bytes)), JSON.stringify(expected))
   })
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 200 }))
+  await t.resolves(fc.assert(property, { numRuns: 200 }))
 })
 
 t.test('an Any of an unknown type and a Timestamp out of range spoil only their fields', async (t) => {

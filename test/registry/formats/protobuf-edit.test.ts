@@ -1,6 +1,6 @@
 // Records are written by a newer schema, edited by an older one, and read by the newer one again.
 import { deepStrictEqual, ok } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import type { Json } from '../../../src/base/json/value.ts'
 import type { Schema } from '../../../src/registry/formats/schema.ts'
@@ -100,7 +100,7 @@ t.test('an edit keeps unknown fields and enum values at any depth, or says that 
     deepStrictEqual(read(OLDER, bytes).json, shown)
     if (hidden !== undefined) seen[dropped === undefined ? 'kept' : 'dropped']++
   })
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 200 }))
+  await t.resolves(fc.assert(property, { numRuns: 200 }))
   t.ok(seen.kept > 50 && seen.dropped > 0, JSON.stringify(seen))
 })
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { type Cluster, clusterWithTopic, ROUNDS_MS } from '../cluster.ts'
 
@@ -30,7 +30,7 @@ async function valuesOf(c: Cluster, id: number): Promise<string> {
 
 t.test('a follower catches up from wherever its log ends, after DeleteRecords on its leader', async (t) => {
   let endsInFirstBatch = 0
-  const property = fc.asyncProperty(histories, async ({ shared, ofFollower, ofLeader, sharedStart, leaderStart }) => {
+  const property = fc.property(histories, async ({ shared, ofFollower, ofLeader, sharedStart, leaderStart }) => {
     const c = await clusterWithTopic()
     await write(c, shared, 'shared')
     await deleteBelow(c, Math.floor(sharedStart * c.leader().partition().log.logEndOffset))

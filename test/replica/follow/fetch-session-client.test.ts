@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { FetchSessionCache } from '../../../src/replica/fetch-session/fetch-session.ts'
@@ -83,66 +83,69 @@ t.test(
   },
 )
 
-t.test('leader and follower agree on the partitions of a session after any sequence of requests and failures', (t) => {
-  const partition = fc.record({ index: fc.nat(4), fetchOffset: fc.nat(3), topic: fc.constantFrom('A', 'Q') })
-  const rounds = fc.array(fc.record({ want: fc.array(partition, { maxLength: 6 }), lost: fc.nat(9) }), {
-    maxLength: 30,
-  })
-  fc.assert(
-    fc.property(rounds, (rounds) => {
-      const leader = new FetchSessionCache({ clock: new ManualTime(), random: new SeededRandom(1), slots: 1000 })
-      const client = new FetchSessionClient()
-      for (const { want, lost } of rounds) {
-        if (want.length === 0) continue
-        const now = wanted(
-          ...want.map(({ index, fetchOffset, topic }) => asked(index, fetchOffset, `BBBBBBBBBBBBBBBBBBBBB${topic}`)),
-        )
-        const { topics, forgottenTopicsData, sessionId = 0, sessionEpoch = 0 } = requestFor(client, now)
-        const context = leader.begin({
-          sessionId,
-          sessionEpoch,
-          byTopicId: true,
-          fromFollower: true,
-          partitions: topics.flatMap(({ topicId = '', partitions }) =>
-            partitions.map(({ currentLeaderEpoch = -1, lastFetchedEpoch = -1, logStartOffset = -1, ...rest }) => ({
-              topic: 't',
+t.test(
+  'leader and follower agree on the partitions of a session after any sequence of requests and failures',
+  async (t) => {
+    const partition = fc.record({ index: fc.nat(4), fetchOffset: fc.nat(3), topic: fc.constantFrom('A', 'Q') })
+    const rounds = fc.array(fc.record({ want: fc.array(partition, { maxLength: 6 }), lost: fc.nat(9) }), {
+      maxLength: 30,
+    })
+    await fc.assert(
+      fc.property(rounds, (rounds) => {
+        const leader = new FetchSessionCache({ clock: new ManualTime(), random: new SeededRandom(1), slots: 1000 })
+        const client = new FetchSessionClient()
+        for (const { want, lost } of rounds) {
+          if (want.length === 0) continue
+          const now = wanted(
+            ...want.map(({ index, fetchOffset, topic }) => asked(index, fetchOffset, `BBBBBBBBBBBBBBBBBBBBB${topic}`)),
+          )
+          const { topics, forgottenTopicsData, sessionId = 0, sessionEpoch = 0 } = requestFor(client, now)
+          const context = leader.begin({
+            sessionId,
+            sessionEpoch,
+            byTopicId: true,
+            fromFollower: true,
+            partitions: topics.flatMap(({ topicId = '', partitions }) =>
+              partitions.map(({ currentLeaderEpoch = -1, lastFetchedEpoch = -1, logStartOffset = -1, ...rest }) => ({
+                topic: 't',
+                topicId,
+                currentLeaderEpoch,
+                lastFetchedEpoch,
+                logStartOffset,
+                ...rest,
+              })),
+            ),
+            forgotten: (forgottenTopicsData ?? []).flatMap(({ topicId = '', partitions }) =>
+              partitions.map((partition) => ({ topic: 't', topicId, partition })),
+            ),
+          })
+          // The leader's session must hold exactly the partitions and fetch offsets that the follower wants.
+          const known = new Map(
+            context.partitions
+              .due()
+              .map(({ topicId, partition, fetchOffset }) => [`${topicId}:${partition}`, fetchOffset]),
+          )
+          const mine = new Map([...now].map(([key, { fetchOffset }]) => [key, fetchOffset]))
+          if (known.size !== mine.size || [...mine].some(([key, offset]) => known.get(key) !== offset)) return false
+          const answer = context.build(
+            context.partitions.due().map(({ topic, topicId, partition }) => ({
+              topic,
               topicId,
-              currentLeaderEpoch,
-              lastFetchedEpoch,
-              logStartOffset,
-              ...rest,
+              partition,
+              errorCode: 0,
+              highWatermark: 0,
+              logStartOffset: 0,
+              preferredReadReplica: -1,
+              records: [],
             })),
-          ),
-          forgotten: (forgottenTopicsData ?? []).flatMap(({ topicId = '', partitions }) =>
-            partitions.map((partition) => ({ topic: 't', topicId, partition })),
-          ),
-        })
-        // The leader's session must hold exactly the partitions and fetch offsets that the follower wants.
-        const known = new Map(
-          context.partitions
-            .due()
-            .map(({ topicId, partition, fetchOffset }) => [`${topicId}:${partition}`, fetchOffset]),
-        )
-        const mine = new Map([...now].map(([key, { fetchOffset }]) => [key, fetchOffset]))
-        if (known.size !== mine.size || [...mine].some(([key, offset]) => known.get(key) !== offset)) return false
-        const answer = context.build(
-          context.partitions.due().map(({ topic, topicId, partition }) => ({
-            topic,
-            topicId,
-            partition,
-            errorCode: 0,
-            highWatermark: 0,
-            logStartOffset: 0,
-            preferredReadReplica: -1,
-            records: [],
-          })),
-        )
-        if (lost === 0) client.failed()
-        else client.accept(answer)
-      }
-      return true
-    }),
-    { numRuns: 200 },
-  )
-  t.end()
-})
+          )
+          if (lost === 0) client.failed()
+          else client.accept(answer)
+        }
+        return true
+      }),
+      { numRuns: 200 },
+    )
+    t.end()
+  },
+)

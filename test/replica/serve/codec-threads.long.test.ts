@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { Codec, compress, decompress } from '../../../protocol/compression/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
@@ -112,7 +112,7 @@ const topicConfig = fc.record(
 t.test('valid and damaged batches of each codec get the same answers and are stored alike on both paths', async (t) => {
   const [alone, threaded] = await bothPaths(t)
   const codes = new Set<number>()
-  const property = fc.asyncProperty(
+  const property = fc.property(
     topicConfig,
     fc.array(sentBatch, { minLength: 1, maxLength: 5 }),
     async (config, sent) => {

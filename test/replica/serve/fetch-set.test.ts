@@ -1,5 +1,5 @@
 import { deepStrictEqual } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { DiskError } from '../../../src/base/disk.ts'
@@ -331,7 +331,7 @@ t.test('answered fetches, closed sessions and abandoned ones leave no watcher on
 
 t.test('after any writes, deletions and seeks, a session knows what a full Fetch returns', async (t) => {
   const step = fc.record({ kind: fc.constantFrom('write', 'delete', 'seek', 'none'), partition: fc.nat(2) })
-  const property = fc.asyncProperty(fc.array(step, { minLength: 15, maxLength: 30 }), async (steps) => {
+  const property = fc.property(fc.array(step, { minLength: 15, maxLength: 30 }), async (steps) => {
     const { w, client, all } = await sessionOf(3)
     const known = await new SessionClient(w).fetch(all)
     for (const { kind, partition } of steps) {

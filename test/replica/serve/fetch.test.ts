@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { Codec } from '../../../protocol/compression/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
@@ -515,7 +515,7 @@ t.test('with any limits and offsets, a fetch returns an unchanged, contiguous ra
     from: fc.array(fc.nat(12), { minLength: 3, maxLength: 3 }),
   })
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.tuple(fc.nat(2), fc.integer({ min: 200, max: 2000 })), { minLength: 1, maxLength: 25 }),
       asked,
       fc.boolean(),
@@ -582,7 +582,7 @@ t.test(
   'in any order of appends and fetches, a fetch returns newly appended records without waiting for its timeout',
   async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(
           fc.oneof(fc.constant('append' as const), fc.constant('turn' as const), fc.constant('fetch' as const)),
           {

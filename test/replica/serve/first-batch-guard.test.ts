@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
@@ -245,7 +245,7 @@ t.test('whichever batches are refused, a producer that retries stores all of the
     rounds: fc.array(round, { maxLength: 6 }),
   })
   await fc.assert(
-    fc.asyncProperty(cases, async ({ first, leaderEpoch, rounds }) => {
+    fc.property(cases, async ({ first, leaderEpoch, rounds }) => {
       const { arrive } = await start({ leaderEpoch })
       let next = first
       const play = async (refusals: boolean[]) => {

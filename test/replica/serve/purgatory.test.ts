@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { type DelayedOperation, Purgatory } from '../../../src/replica/serve/purgatory.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
@@ -127,7 +127,7 @@ t.test(
       fc.record({ kind: fc.constant('check' as const), key: fc.constantFrom(...keys) }),
       fc.record({ kind: fc.constant('wait' as const), ms: fc.integer({ min: 0, max: 30 }) }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), fc.boolean(), (steps, close) => {
         const time = new ManualTime()
         const purgatory = new Purgatory<string>(time)

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { DELIVERY_STATE } from '../../../protocol/share/state.ts'
 import { acquire, type LogBatch } from '../../../src/replica/share/acquire.ts'
@@ -75,7 +75,7 @@ t.test(
       assert(batches.flatMap(offsetsOf).every((one) => accepted.has(one) || aborted.has(one)))
       assert.equal(records.startOffset, batches.at(-1)!.lastOffset + 1)
     })
-    t.doesNotThrow(() => fc.assert(property, { numRuns: 60 }))
+    await t.resolves(fc.assert(property, { numRuns: 60 }))
   },
 )
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { InFlightRecords, type Run, sizeOf } from '../../../src/replica/share/in-flight.ts'
 
@@ -52,7 +52,7 @@ t.test(
         )
       }
     })
-    t.doesNotThrow(() => fc.assert(property))
+    await t.resolves(fc.assert(property))
   },
 )
 

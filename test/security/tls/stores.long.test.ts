@@ -1,7 +1,7 @@
 import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { createSystem } from '../../../src/base/system/create-system.ts'
 import { der, fieldsOf, oid, readValue, TAG } from '../../../src/security/tls/der.ts'
@@ -175,7 +175,7 @@ t.test(
         )
       }
     })
-    t.doesNotThrow(() => fc.assert(isExplained, { numRuns: 150 }))
+    await t.resolves(fc.assert(isExplained, { numRuns: 150 }))
   },
 )
 

@@ -1,7 +1,6 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
-import { groupBy } from '../../../src/base/group-by.ts'
 import type { ClusterClient } from '../cluster-client.ts'
 import { RETRIABLE } from '../producer.ts'
 import { drawCodec } from '../traits.ts'
@@ -46,7 +45,7 @@ export class MixedWriter {
       .filter(({ leader }) => leader.id === id)
       .map((led) => ({ ...led, isMeant: this.#topics.watchName(led), records: this.#newRecords() }))
     const topicData = Array.from(
-      groupBy(batches, ({ partition }) => partition.topic),
+      Map.groupBy(batches, ({ partition }) => partition.topic),
       ([name, ofTopic]) => ({
         name,
         topicId: ofTopic[0]!.partition.topicId,

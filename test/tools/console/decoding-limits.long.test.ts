@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import type { Clock } from '../../../src/base/time.ts'
 import { ledPartitions } from '../../../src/tools/client/topic-partitions.ts'
@@ -80,7 +80,7 @@ t.test('a search tests each record once, wherever its requests run out of time',
     costMs: fc.nat(250),
     below: fc.nat(7),
   })
-  const property = fc.asyncProperty(searches, async ({ below, ...options }) => {
+  const property = fc.property(searches, async ({ below, ...options }) => {
     const { offsets, searched, undecoded } = await searchAll('mixed', { ...options, where: `cents < ${below}` })
     const matches = all.map((each) => each.filter((at) => !isUnknown(at) && at % 7 < below))
     deepStrictEqual(offsets, options.from === 'newest' ? matches.map((each) => each.toReversed()) : matches)

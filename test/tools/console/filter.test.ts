@@ -1,5 +1,5 @@
 import { deepStrictEqual, match, ok } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import type { LazyRecord } from '../../../protocol/records/lazy-record.ts'
 import { HttpError } from '../../../src/http/routes.ts'
@@ -55,7 +55,7 @@ t.test(
       return each.kind === 'not' ? `NOT ${print(each.term)}` : `( ${each.terms.map(print).join(` ${each.kind} `)} )`
     }
     const property = fc.property(condition, (each) => deepStrictEqual(parseFilter(print(each)), each))
-    t.doesNotThrow(() => fc.assert(property, { numRuns: 300 }))
+    await t.resolves(fc.assert(property, { numRuns: 300 }))
   },
 )
 
@@ -85,7 +85,7 @@ t.test(
         ok(Number(/\d+/.exec(error.message)) <= filter.length + 1)
       }
     })
-    t.doesNotThrow(() => fc.assert(property, { numRuns: 2000 }))
+    await t.resolves(fc.assert(property, { numRuns: 2000 }))
   },
 )
 
@@ -167,7 +167,7 @@ t.test('JSON is shown without the escapes that it does not need, and keeps its v
     ok(!shownText(stored).includes('\u202e'))
     ok(new BytePatterns(value).exec(stored))
   })
-  t.doesNotThrow(() => fc.assert(property))
+  await t.resolves(fc.assert(property))
   t.equal(shownText(asPython('Müller 😀')), '"Müller 😀"')
   t.equal(shownText('C:\\u00fc'), 'C:\\u00fc')
   t.equal(new BytePatterns(`${'\\'.repeat(199)}x`).exec('\\'.repeat(1000)), null)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import type { Flow } from '../../../src/tools/console/answers.ts'
 import { MOST, partOf } from '../../../src/tools/console/flow/part.ts'
@@ -122,7 +122,7 @@ t.test('any flow, also with circles and odd names, gets the same layout each tim
     const areInside = places.every(({ x, y }) => x > 50 && x < layout.width - 50 && y > 0 && y < layout.height)
     return areApart && areInside && !/NaN|null/.test(lines) && lines === JSON.stringify([...again.arrows])
   })
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 20 }))
+  await t.resolves(fc.assert(property, { numRuns: 20 }))
 })
 
 t.test('a part of a large cluster prefers busy topics, and gives each of them an arrow', async (t) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import type { Found, Latest, Matches, Placement, Trace } from '../../../src/tools/console/answers.ts'
@@ -76,7 +76,7 @@ t.test(
       partition: fc.nat(2),
     })
     let topics = 0
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(write, { minLength: 1, maxLength: 30, size: 'max' }),
       fc.constantFrom('newest', 'oldest'),
       async (writes, from) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { CLIENT_SETTINGS } from '../../../src/tools/console/page/client-settings.ts'
 import { dateTime, duration, parseTime, ranges, size } from '../../../src/tools/console/page/format.ts'
@@ -15,7 +15,7 @@ t.test(
     const property = fc.property(fc.jsonValue({ maxDepth: 5 }), fc.constantFrom(0, 1), (value, space) => {
       return indentedText(JSON.stringify(value, null, space)) === JSON.stringify(value, null, 2)
     })
-    t.doesNotThrow(() => fc.assert(property))
+    await t.resolves(fc.assert(property))
     t.equal(indentedText('{"a" :12345678901234567890,"a":1.50}'), '{\n  "a": 12345678901234567890,\n  "a": 1.50\n}')
     t.ok(indentedText('['.repeat(10_000) + ']'.repeat(10_000)).length < 1_100_000, 'deep nesting stays linear')
   },
@@ -28,7 +28,7 @@ t.test('JSON that is grouped for folding keeps its text, also if it is cut off o
   const property = fc.property(fc.json({ maxDepth: 5 }), fc.nat(200), fc.nat(8), (json, length, minTokens) =>
     keepsText(json.slice(0, length), minTokens),
   )
-  t.doesNotThrow(() => fc.assert(property))
+  await t.resolves(fc.assert(property))
   t.ok(keepsText('['.repeat(10_000) + ']'.repeat(10_000)))
   t.match(blocksOf(indented('{"none":[],"items":["a,b",{"n":1}]}'), 0)[1], {
     size: 2,
@@ -44,7 +44,7 @@ t.test('a side-by-side diff keeps all lines of both texts, and marks only their 
     const areAligned = pairs.every((pair) => pair.isChanged || pair.left === pair.right)
     return areAligned && side('left') === left.join() && side('right') === right.join()
   })
-  t.doesNotThrow(() => fc.assert(property))
+  await t.resolves(fc.assert(property))
   const changed = sideBySide(['[', 'a', ']'], ['[', 'x,', 'a,', 'b', ']']).filter(({ isChanged }) => isChanged)
   t.same(
     changed.map(({ right }) => right),
@@ -117,7 +117,7 @@ t.test('an edit of one line keeps the ends of all lines, and a new line gets the
     const edited = joined(lines.map((one, at) => (at === chosen % lines.length ? { ...one, text: 'new' } : one)))
     return withLineEndsOf(joined(lines), edited.replace(/\r\n?/g, '\n')) === edited
   })
-  t.doesNotThrow(() => fc.assert(property))
+  await t.resolves(fc.assert(property))
   t.equal(withLineEndsOf('a\r\nb\r\nc\nd', 'a\nnew\nb\nc\nd'), 'a\r\nnew\r\nb\r\nc\nd')
   t.equal(withLineEndsOf('a\r\nb\r\nc\nd', 'a\nc\nd'), 'a\r\nc\nd')
   t.equal(withLineEndsOf('a\nb', 'a\nb\nc'), 'a\nb\nc')

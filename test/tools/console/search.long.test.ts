@@ -1,6 +1,6 @@
 // Needs: bundles
 import { deepStrictEqual } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import type { Found, ShownRecord } from '../../../src/tools/console/answers.ts'
@@ -52,7 +52,7 @@ t.test(
       key: maybe(fc.constantFrom('key-1', 'key')),
       text: maybe(fc.constantFrom('äpfel', '[X]', '.', 'rare', 'EY-3', 'nothing')),
     })
-    const property = fc.asyncProperty(searches, async (criteria) => {
+    const property = fc.property(searches, async (criteria) => {
       const { from, at, partition, key, text = '' } = criteria
       const scope = all.filter(
         (one) => one.partition === (partition ?? one.partition) && (from !== 'offset' || one.offset >= at),

@@ -1,5 +1,5 @@
 import { deepStrictEqual, ok } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { runCommand } from '../../entry/cli/command.ts'
 import { until } from '../../until.ts'
@@ -66,7 +66,7 @@ t.test('latest equals a fold of what kafkajs reads, before and after a real comp
     return lines
   }
 
-  const property = fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 12, size: 'max' }), async (steps) => {
+  const property = fc.property(fc.array(step, { minLength: 1, maxLength: 12, size: 'max' }), async (steps) => {
     const topic = `stock-${runs++}`
     const configEntries = [
       { name: 'cleanup.policy', value: 'compact' },

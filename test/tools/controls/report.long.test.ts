@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { startBroker, startCluster } from '../../../src/index.ts'
 import { safeLine, shownData } from '../../../src/tools/controls/report/lines.ts'
@@ -93,7 +93,7 @@ t.test('any key or value is shown as short text that a terminal and XML take', a
   const texts = fc
     .array(fc.oneof(fc.string({ unit: 'binary' }), fc.constantFrom(']]>', '\uffff', '\ud800')))
     .map((parts) => parts.join(''))
-  fc.assert(
+  await fc.assert(
     fc.property(texts, fc.uint8Array(), (text, bytes) =>
       [safeLine(text, 20), shownData(Buffer.from(text), 20), shownData(bytes, 20)].every(
         (shown) => allowed.test(shown) && !shown.includes(']]>') && shown.length <= 20,

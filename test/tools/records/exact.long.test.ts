@@ -2,7 +2,7 @@
 import { deepStrictEqual } from 'node:assert'
 import { isUtf8 } from 'node:buffer'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { type BrokerOptions, connect, defineTopic, type StandardSchema } from '../../../src/index.ts'
 import { exactText } from '../../../src/tools/records/exact-text.ts'
@@ -27,7 +27,7 @@ t.test('text tells all bytes apart, and is plain for UTF-8', async (t) => {
     )
     deepStrictEqual([Buffer.concat(back), text.isWellFormed()], [bytes, isUtf8(bytes)])
   })
-  t.doesNotThrow(() => fc.assert(property))
+  await t.resolves(fc.assert(property))
 })
 
 for (const where of ['in this process', 'through connect']) {

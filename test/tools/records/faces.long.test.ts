@@ -1,6 +1,6 @@
 // What a test writes and reads, in the process of the broker and through connect().
 import { deepStrictEqual } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { type BrokerOptions, connect, type StoredMessage } from '../../../src/index.ts'
 import { start } from '../controls/setup.ts'
@@ -339,7 +339,7 @@ t.test(
       maxLength: 4,
     })
     const drawn = fc.record({ key: fc.oneof(bytes, data), value: fc.oneof(bytes, data), headers })
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.constantFrom('plain', 'json', 'msgpack'),
       fc.boolean(),
       drawn,

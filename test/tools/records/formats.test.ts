@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import kafkajs from 'kafkajs'
 import t from 'tap'
 import { parseExactJson } from '../../../src/base/json/parse.ts'
@@ -138,5 +138,5 @@ t.test("kafkajs-legacy places each key as kafkajs's LegacyPartitioner does", asy
     const expected = theirs({ topic: 'a', partitionMetadata, message: { key, value: null } })
     return partitionOf({ partitioner: 'kafkajs-legacy' }, key, 997) === expected
   })
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 500 }))
+  await t.resolves(fc.assert(property, { numRuns: 500 }))
 })

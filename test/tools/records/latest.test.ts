@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { murmur2 } from '../../../protocol/records/partitioner.ts'
 import { LatestRecords, TooManyKeysError } from '../../../src/tools/records/latest.ts'
@@ -33,7 +33,7 @@ t.test('keys with the same hash are kept apart, in any order of updates and dele
   const keys = ['key-1k1lm24', 'key-080shvf']
   t.equal(murmur2(Buffer.from(keys[0]!)), murmur2(Buffer.from(keys[1]!)))
   const writes = fc.array(fc.tuple(fc.constantFrom(...keys), fc.constantFrom('value', null)), { maxLength: 12 })
-  fc.assert(
+  await fc.assert(
     fc.property(writes, (all) => {
       const latest = new LatestRecords()
       const records = all.map(([key, value], offset) => record(offset, key, value))
@@ -99,5 +99,5 @@ t.test('values that grow, shrink and return after a deletion leave the other val
     }
     assert.deepEqual(shown(latest), [...expected.values()])
   })
-  t.doesNotThrow(() => fc.assert(property))
+  await t.resolves(fc.assert(property))
 })

@@ -1,5 +1,5 @@
 import { deepStrictEqual } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseRecordFile } from '../../../src/tools/records/record-file.ts'
 import { fromRecordJson, toRecordJson } from '../../../src/tools/records/record-json.ts'
@@ -21,7 +21,7 @@ t.test('every record has the same bytes after a round trip through JSON', async 
     const line = JSON.stringify(toRecordJson('orders', partition, { ...record, offset: 7 }))
     deepStrictEqual(read(line), [{ ...record, topic: 'orders', partition, place: 'seed.jsonl, line 1' }])
   })
-  t.doesNotThrow(() => fc.assert(property))
+  await t.resolves(fc.assert(property))
 })
 
 t.test(

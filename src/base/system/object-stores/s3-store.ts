@@ -85,7 +85,7 @@ async function receiveRange(response: IncomingMessage, position: number, into: U
     throw new ObjectStoreError('refused', 'the server does not send the requested range')
   let done = 0
   // node:http allocates each chunk twice: as the socket reads it, and as a part of the body. Left to the garbage
-  // collector, they cost a fast reader some 90 MiB and half of its processor time on Node 24.
+  // collector, they cost a fast reader some 90 MiB and half of its processor time.
   const { socket } = response
   socket?.on('data', freeBuffer)
   await new Promise((resolve, reject) => {

@@ -11,8 +11,8 @@ export interface CommittedOffset extends StoredOffset {
 export const keyOf = (topic: string, partition: number): string => `${topic}:${partition}`
 
 /**
- * Builds an offset as the coordinator keeps it. On Node 20, a spread would give each one a hidden class of its own, which
- * doubles its size. Loaded records each have their own strings, so equal ones are shared with the offset `before`.
+ * Builds an offset as the coordinator keeps it. Loaded records each have their own strings, so
+ * equal ones are shared with the offset `before`.
  */
 export const committedOffset = (
   { offset, leaderEpoch, metadata, commitTimestamp, expireTimestamp, topicId }: StoredOffset,

@@ -1,6 +1,5 @@
 import { createInterface } from 'node:readline/promises'
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import type { Acl } from '../../../metadata/acls.ts'
 import { createAcls, deleteAcls, describeAcls } from '../../../tools/client/acls.ts'
 import type { Client } from '../../../tools/client/client.ts'
@@ -182,7 +181,7 @@ async function list(client: Client, line: CommandLine): Promise<void> {
 }
 
 function printAcls(acls: readonly Acl[]): void {
-  for (const [pattern, entries] of groupBy(acls, (acl) =>
+  for (const [pattern, entries] of Map.groupBy(acls, (acl) =>
     patternText(acl.resourceType, acl.resourceName, acl.patternType),
   ))
     print(`Current ACLs for resource \`${pattern}\`:`, entryLines(entries), '')

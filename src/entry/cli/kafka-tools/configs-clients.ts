@@ -1,6 +1,5 @@
 // Implements the part of kafka-configs that handles users, client ids and IP addresses. The configs of these entities
 // are quotas and, for users, SCRAM passwords.
-import { groupBy } from '../../../base/group-by.ts'
 import { inHashOrder, javaHash } from '../../../base/hash.ts'
 import type { ScramMechanism } from '../../../metadata/scram.ts'
 import type { Client } from '../../../tools/client/client.ts'
@@ -50,7 +49,7 @@ export async function describeClients(client: Client, entities: readonly Entity[
   const wanted = scramUser(entities)
   if (wanted === undefined) return
   const credentials = (await credentialsOf(client)).filter(({ user }) => user === (wanted.name ?? user))
-  for (const [user, ofUser] of groupBy(credentials, ({ user }) => user)) {
+  for (const [user, ofUser] of Map.groupBy(credentials, ({ user }) => user)) {
     const texts = ofUser.map(({ mechanism, iterations }) => `${mechanism}=iterations=${iterations}`)
     print(`SCRAM credential configs for user-principal '${user}' are ${texts.join(', ')}`)
   }

@@ -1,7 +1,6 @@
 // Moves replicas between the log directories of their brokers.
 
 import { ErrorCode } from '../../../../protocol/errors.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { count, listed } from '../../../base/words.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { checkAll } from '../../../tools/client/outcomes.ts'
@@ -112,7 +111,7 @@ export async function startDirMoves(client: Client, moves: readonly ReplicaInDir
 export async function cancelDirMoves(client: Client, moves: readonly DirMove[]): Promise<void> {
   const cordoned: string[] = []
   const back = moves.map((move) => ({ ...move, dir: move.from }))
-  for (const [place, ofDir] of groupBy(back, ({ dir, nodeId }) => `${dir} of broker ${nodeId}`))
+  for (const [place, ofDir] of Map.groupBy(back, ({ dir, nodeId }) => `${dir} of broker ${nodeId}`))
     await startDirMoves(client, ofDir).catch((error: unknown) => {
       if (errorCodeOf(error) !== ErrorCode.INVALID_REPLICA_ASSIGNMENT) throw error
       cordoned.push(place)

@@ -1,6 +1,5 @@
 import { unrepairedIn } from '../../../../protocol/observations.ts'
 import { byteSize } from '../../../base/byte-size.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import type { ClusterScrub, NodeScrub } from '../../../tools/client/scrub.ts'
 import { partitionKey } from '../../../tools/client/topic-partitions.ts'
 import { uncheckedGapLines } from '../../../tools/findings/unchecked-gaps.ts'
@@ -60,7 +59,7 @@ function omissionLines(nodes: readonly NodeScrub[]): string[] {
     .flatMap(({ last }) => last.comparisons)
     .flatMap((one) => one.omissions.map((reason) => ({ reason, name: partitionKey(one) })))
   return Array.from(
-    groupBy(omissions, ({ reason }) => reason),
+    Map.groupBy(omissions, ({ reason }) => reason),
     ([reason, all]) =>
       `Not compared in ${count(new Set(all.map(({ name }) => name)).size, 'partition')}, such as ${all[0]!.name}: ${reason}.`,
   )

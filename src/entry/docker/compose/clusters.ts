@@ -1,5 +1,4 @@
 // Finds out which brokers of a compose file belong together.
-import { groupBy } from '../../../base/group-by.ts'
 import { entriesOf } from '../container/variables.ts'
 import type { Service } from './service.ts'
 import { runsWhenever } from './start-order.ts'
@@ -8,7 +7,7 @@ import { usesZooKeeper } from './zookeeper.ts'
 
 export function clustersOf(brokers: readonly Service[], zooKeepers: readonly Service[]): Service[][] {
   const ensembles = ensemblesOf(brokers, zooKeepers)
-  return [...groupBy(brokers, (broker) => clusterKeyOf(broker, ensembles)).values()]
+  return [...Map.groupBy(brokers, (broker) => clusterKeyOf(broker, ensembles)).values()]
 }
 
 /**

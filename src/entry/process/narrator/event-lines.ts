@@ -1,5 +1,4 @@
 import { BoundedMap } from '../../../base/bounded.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { count, listed } from '../../../base/words.ts'
 import { isLookingGroup } from '../../../clients/identity.ts'
 import type { ClusterEvent } from '../../../journal/events.ts'
@@ -70,9 +69,9 @@ export class EventLines {
     if (waits) return []
     this.#rounds = 0
     const lines = [
-      ...Array.from(groupBy([...this.#topics.values()], ({ clientId }) => clientId).values(), topicsText),
+      ...Array.from(Map.groupBy([...this.#topics.values()], ({ clientId }) => clientId).values(), topicsText),
       ...new Set(Array.from(this.#unsubscribed.values(), textOf)),
-      ...Array.from(groupBy([...this.#starts.values()], whoKey).values(), startText),
+      ...Array.from(Map.groupBy([...this.#starts.values()], whoKey).values(), startText),
     ]
     for (const id of [...this.#topics.keys(), ...this.#unsubscribed.keys()]) this.#toldIds.set(id, true)
     for (const events of [this.#topics, this.#unsubscribed, this.#starts]) events.clear()
@@ -113,7 +112,7 @@ function startText(starts: Began[]): string {
   if (starts.length === 1) return textOf(starts[0]!)
   starts.sort((one, other) => one.partition - other.partition)
   const clauses = Array.from(
-    groupBy(starts, whyOf),
+    Map.groupBy(starts, whyOf),
     ([why, alike]) =>
       `${alike.length === 1 ? partitionKey(alike[0]!) : `${topicsIn(alike)} (${alike.length} partitions)`} at ${why}`,
   )

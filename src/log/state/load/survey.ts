@@ -99,8 +99,7 @@ export class Survey {
   private constructor(files: LogFiles, options: SurveyOptions) {
     const { environment, dir } = options
     const { names } = files
-    // On Node 20, a literal that begins with a spread is ten times as slow, and the first group creates 50 logs.
-    const facts: LogFacts = Object.assign({}, NO_FACTS, options, files.isNew && { clean: true })
+    const facts: LogFacts = { ...NO_FACTS, ...options, ...(files.isNew && { clean: true }) }
     const home = { disk: environment.disk, dir, isClosed: false }
     const segments = new Segments()
     const [gaps, epochs] = [new SegmentGaps(home, segments), new LeaderEpochs(home)]

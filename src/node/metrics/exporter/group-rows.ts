@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/group-by.ts'
 import type { GroupPosition } from '../../../coordinator/group/group-coordinator.ts'
 import { type CommittedOffset, keyOf } from '../../../coordinator/group/offsets/committed-offset.ts'
 import type { MetadataImage } from '../../../metadata/image.ts'
@@ -18,7 +17,7 @@ const sumIfKnown = (values: readonly (number | undefined)[]): number | undefined
 export const groupTotalRows = ({ groupId, members, offsets, hasLeft }: GroupPosition, ends: HighWatermarks): Row[] => [
   { labels: { consumergroup: groupId }, values: { kafka_consumergroup_members: members } },
   ...Array.from(
-    groupBy(offsets, ({ topic }) => topic),
+    Map.groupBy(offsets, ({ topic }) => topic),
     ([topic, commits]) => ({
       labels: { consumergroup: groupId, topic },
       values: {
@@ -42,7 +41,7 @@ export function uncommittedRows(
   { topics }: MetadataImage,
 ): Row[] {
   if (members === 0) return []
-  return [...groupBy(offsets, ({ topic }) => topic)].flatMap(([topic, commits]) => {
+  return [...Map.groupBy(offsets, ({ topic }) => topic)].flatMap(([topic, commits]) => {
     if (hasLeft(topic)) return []
     const committed = new Set(commits.map(({ partition }) => partition))
     return [...(topics.byName.get(topic)?.partitions.values() ?? [])]

@@ -1,7 +1,6 @@
 import { API_KEY } from '../../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { groupByTopic } from '../../../api/topics.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { Scheduler } from '../../../base/scheduling/scheduler.ts'
 import { endOfTurn, type Timers } from '../../../base/time.ts'
 import { keyOf } from '../../../coordinator/group/offsets/committed-offset.ts'
@@ -26,7 +25,7 @@ export async function highWatermarks(
   { client, image, timers }: { client: BrokerClient; image: MetadataImage; timers: Timers },
 ): Promise<Map<string, number>> {
   const found = new Map<string, number>()
-  const byLeader = groupBy(
+  const byLeader = Map.groupBy(
     wanted,
     ({ topic, partition }) => image.topics.byName.get(topic)?.partitions.get(partition)?.leader ?? NO_LEADER,
   )

@@ -2,7 +2,6 @@
 // the JSON does not show (hidden.ts).
 import { isDeepStrictEqual } from 'node:util'
 import type { DescMessage, DescOneof, FileRegistry, Registry } from '@bufbuild/protobuf'
-import { groupBy } from '../../../base/group-by.ts'
 import { isList, isObject, type Json, own } from '../json.ts'
 import { decodeMessage, OWN_JSON_FORM } from './decode.ts'
 import { hasDefault, SCALAR_NAMES } from './descriptors.ts'
@@ -94,7 +93,7 @@ class Join {
       const field = fieldOf(type, number, this.#registry)
       return field?.oneof ?? field
     }
-    const [old, now] = [groupBy(before.fields, unitOf), groupBy(after.fields, unitOf)]
+    const [old, now] = [Map.groupBy(before.fields, unitOf), Map.groupBy(after.fields, unitOf)]
     const units = [...new Set([...now.keys(), ...old.keys()])].flatMap((unit) => {
       if (unit === undefined) return []
       const sides = [
@@ -148,7 +147,7 @@ class Join {
       string[],
     ]
     const moved = [...old.keys()].filter((at) => old[at] !== now[at])
-    const unused = groupBy(moved.reverse(), (at) => old[at])
+    const unused = Map.groupBy(moved.reverse(), (at) => old[at])
     const kept = now.map((look, at) => before.fields[old[at] === look ? at : (unused.get(look)?.pop() ?? -1)])
     // If one of several equal items is gone, it may have been any of them.
     drop(before.fields.filter((_, at) => unused.get(old[at])?.length))
@@ -178,7 +177,7 @@ class Join {
     drop: (fields: readonly Occurrence[]) => void,
   ): Buffer[] {
     const scalar = SCALAR_NAMES.get(field.mapKey)!
-    const unused = groupBy(before.fields, (entry) => keyOf(scalar, entry))
+    const unused = Map.groupBy(before.fields, (entry) => keyOf(scalar, entry))
     const entries = after.fields.flatMap((entry) => {
       const key = keyOf(scalar, entry)
       const old = unused.get(key) ?? []

@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/group-by.ts'
 import type { History } from '../evidence/history.ts'
 import { Flag } from '../evidence/sends.ts'
 import type { Fates } from './fates.ts'
@@ -53,7 +52,7 @@ class RetryFinder {
     const { sends } = this.#history
     const chains: Attempt[][] = []
     for (const equal of this.#equalRecords()) {
-      const byClient = [...groupBy(equal, ({ send }) => sends.clientOf(send)).values()]
+      const byClient = [...Map.groupBy(equal, ({ send }) => sends.clientOf(send)).values()]
       for (const attempts of byClient) {
         if (attempts.length > 1) this.#link(attempts)
         const lastOfOthers = Math.max(...byClient.map((other) => (other === attempts ? -1 : other.at(-1)!.send)))
@@ -142,7 +141,7 @@ class RetryFinder {
     )
 
     const originals = attempts.filter(({ previous }) => previous === undefined)
-    const originalsByStamp = groupBy(originals, stampOf)
+    const originalsByStamp = Map.groupBy(originals, stampOf)
     // These records repeat the content and timestamp of an earlier record, so they are probably retries. That is
     // doubtful in two cases:
     // - The producer is known to send identical records on purpose, in separate batches.

@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/group-by.ts'
 import type { Count } from './journal-tail.ts'
 
 /** A picture with more is unreadable, and its layout would block the browser. `folded` limits only the answer's size. */
@@ -21,7 +20,7 @@ export function partOf<One extends Arrow>(
   arrows: readonly One[],
   ageOf: (topic: string) => number | undefined,
 ): { topics: string[]; arrows: One[] } {
-  const byTopic = groupBy(arrows, ({ topic }) => topic)
+  const byTopic = Map.groupBy(arrows, ({ topic }) => topic)
   const rankOf = (topic: string) => {
     const ageMs = ageOf(topic)
     return ageMs === undefined ? AGES_MS.length : AGES_MS.findIndex((mostMs) => ageMs <= mostMs)
@@ -30,13 +29,13 @@ export function partOf<One extends Arrow>(
     if (!byTopic.has(topic)) return 'unused'
     return ageOf(topic) === undefined && byTopic.get(topic)!.every(({ role }) => role === 'group') ? 'empty' : 'used'
   }
-  const byUse = groupBy(
+  const byUse = Map.groupBy(
     topics.toSorted((one, other) => rankOf(one) - rankOf(other)),
     useOf,
   )
   const used = (byUse.get('used') ?? []).slice(0, MOST.topics).sort()
   const ofEmpty = (byUse.get('empty') ?? []).flatMap((topic) => byTopic.get(topic)!)
-  const folds = [...groupBy(ofEmpty, ({ id }) => id).values()].slice(0, MOST.topics - used.length)
+  const folds = [...Map.groupBy(ofEmpty, ({ id }) => id).values()].slice(0, MOST.topics - used.length)
   const unused = (byUse.get('unused') ?? []).slice(0, MOST.topics - used.length - folds.length).sort()
   const folded = inTurns(folds, MOST.folded)
   return {

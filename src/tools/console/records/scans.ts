@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/group-by.ts'
 import type { Client } from '../../client/client.ts'
 import type { Page } from './page.ts'
 import { PartitionScan } from './partition-scan.ts'
@@ -48,5 +47,5 @@ export async function runScans(scans: readonly PartitionScan[], page: Page, turn
 }
 
 function peekAt(scans: readonly PartitionScan[]): void {
-  for (const ofLeader of groupBy(scans, ({ from }) => from.leaderId).values()) PartitionScan.peek(ofLeader)
+  for (const ofLeader of Map.groupBy(scans, ({ from }) => from.leaderId).values()) PartitionScan.peek(ofLeader)
 }

@@ -1,5 +1,4 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { type InputOf, oneOfTexts, optional, required } from '../../../http/fields.ts'
 import { HttpError } from '../../../http/routes.ts'
 import { list } from '../../../http/shape.ts'
@@ -162,7 +161,7 @@ export const ACCESS = [
     doc: 'Lists the users of SCRAM in the metadata of the cluster.',
     returns: list(User),
     run: async ({ client }) =>
-      [...groupBy(await credentialsOf(client), ({ user }) => user)].map(([name, credentials]) => {
+      [...Map.groupBy(await credentialsOf(client), ({ user }) => user)].map(([name, credentials]) => {
         return { name, mechanisms: credentials.map(({ mechanism }) => mechanism) }
       }),
   }),

@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/group-by.ts'
 import { optional, required } from '../../../http/fields.ts'
 import { list } from '../../../http/shape.ts'
 import { RESOURCE } from '../../../metadata/image.ts'
@@ -67,8 +66,8 @@ type Node = Cluster['nodes'][number]
 async function brokersOf(client: Client, topics: readonly TopicMetadata[], sizes: OfReplicas) {
   const { clusterId, brokers } = await clusterInfo(client)
   const partitions = topics.flatMap((topic) => topic.partitions)
-  const led = groupBy(partitions, ({ leaderId }) => leaderId)
-  const hosted = groupBy(
+  const led = Map.groupBy(partitions, ({ leaderId }) => leaderId)
+  const hosted = Map.groupBy(
     partitions.flatMap(({ replicaNodes }) => replicaNodes),
     (id) => id,
   )

@@ -1,6 +1,5 @@
 // Routes that return the brokers' diagnostic data: detected problems, clients, their requests, and group events.
 
-import { groupBy } from '../../../base/group-by.ts'
 import { CONSOLE_CLIENT_ID } from '../../../clients/identity.ts'
 import { required } from '../../../http/fields.ts'
 import { clientRequests, groupEvents, seenClients } from '../../client/observations.ts'
@@ -57,7 +56,7 @@ export const OBSERVATIONS = [
     run: async ({ client }) => {
       const { items, unchecked } = await seenClients(client)
       const others = items.filter(({ clientId }) => clientId !== CONSOLE_CLIENT_ID)
-      const clients = [...groupBy(others, ({ clientId }) => clientId)].map(([clientId, seen]) => ({
+      const clients = [...Map.groupBy(others, ({ clientId }) => clientId)].map(([clientId, seen]) => ({
         clientId,
         software: distinct(seen.map(({ software }) => software)),
         hosts: distinct(seen.map(({ host }) => host)),
@@ -84,7 +83,7 @@ export const OBSERVATIONS = [
     returns: Requests,
     run: async ({ client }, { clientId }) => {
       const { items, unchecked } = await clientRequests(client, clientId)
-      const byApi = groupBy(
+      const byApi = Map.groupBy(
         items.flatMap(({ apis }) => apis),
         ({ api, version }) => `${api} ${version}`,
       )

@@ -1,7 +1,6 @@
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
 import type { BatchView } from '../../../../protocol/records/batch.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { ByteRate } from '../../../base/scheduling/byte-rate.ts'
 import { hold, release } from '../../../base/slabs.ts'
 import { type Client, check } from '../../client/client.ts'
@@ -55,7 +54,7 @@ export function readPartitions(client: Client, reads: readonly PartitionRead[], 
 }
 
 async function readFromLeaders(client: Client, reads: readonly PartitionRead[], fetcher: Fetcher): Promise<void> {
-  const byLeader = [...groupBy(reads, await findLeaders(client, reads))]
+  const byLeader = [...Map.groupBy(reads, await findLeaders(client, reads))]
   const work = async () => {
     for (let next = byLeader.pop(); next !== undefined; next = byLeader.pop()) await fetcher.copyFrom(...next)
   }

@@ -3,7 +3,6 @@
 // is missing.
 
 import { ErrorCode } from '../../../../protocol/errors.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { problemOfTopicName } from '../../../metadata/topic-names.ts'
 import { type Client, check, type TopicMetadata } from '../../client/client.ts'
 import { CONFIG_SOURCE, type Config, topicConfigs } from '../../client/configs.ts'
@@ -90,7 +89,7 @@ export async function planDump(client: Client, selection: Selection): Promise<Pl
     ...range,
     offset: Math.min(Math.max(range.offset, uploaded.get(partitionKey(range)) ?? 0), range.end),
   }))
-  const byTopic = groupBy(ranges, ({ topic }) => topic)
+  const byTopic = Map.groupBy(ranges, ({ topic }) => topic)
   return {
     topics: topics.map(({ name, topicId }) => {
       const all = configs.get(name) ?? []
@@ -125,7 +124,7 @@ async function readGroups(client: Client, named: readonly string[]): Promise<Dum
   for (const [nodeId, listed] of await client.everyBroker(tryListGroups)) {
     check(listed.errorCode, `Groups of broker ${nodeId}`)
     const wanted = listed.groups.filter(({ groupId }) => named.length === 0 || named.includes(groupId))
-    for (const [type, ofType] of groupBy(wanted, (group) => group.type)) {
+    for (const [type, ofType] of Map.groupBy(wanted, (group) => group.type)) {
       for await (const part of inParts(client, ofType)) {
         const groupIds = part.map(({ groupId }) => groupId)
         const found = await offsetsOfGroups(await client.broker(nodeId), type, groupIds)

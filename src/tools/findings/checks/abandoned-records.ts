@@ -1,7 +1,6 @@
 import { RECENT_MS } from '../../../../protocol/observations.ts'
 import type { Offsets } from '../../../../protocol/offsets.ts'
 import type { DecodedRecord } from '../../../../protocol/records/record.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Reading } from '../chronicle.ts'
 import type { Finding } from '../finding.ts'
@@ -34,7 +33,7 @@ export async function abandonedRecords(survey: Survey): Promise<{ findings: Find
   if (all.length === 0 || !survey.judgesRepeats) return result
   const committing = new Set((await survey.offsets()).map(({ groupId }) => groupId))
   const suspect = all.filter(({ groupId, hasStopped }) => hasStopped || committing.has(groupId))
-  const byGroup = [...groupBy(suspect, ({ groupId }) => groupId)]
+  const byGroup = [...Map.groupBy(suspect, ({ groupId }) => groupId)]
   for (const [groupId, ofGroup] of survey.firstOf(byGroup, MAX_GROUPS, 'restarted group')) {
     const { span, start, end } = ofGroup[0]!
     const [first] = await survey.firstRecords(span, start, end)

@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/group-by.ts'
 import { clientKey, hostKey } from '../../../clients/identity.ts'
 import { formatHostPort, PORT_MAPPING_ADVICE } from '../../../net/listener.ts'
 import type { Finding } from '../finding.ts'
@@ -32,7 +31,7 @@ export function strandedClients({ clients, hasAllHistory, nowMs }: Survey): Find
     ({ search, host, clientId }) =>
       search && nowMs - search.sinceMs >= ARRIVAL_MS && !hosts.has(hostKey(host)) && !ids.has(clientId),
   )
-  return [...groupBy(stranded, clientKey).values()].map(([client]) => {
+  return [...Map.groupBy(stranded, clientKey).values()].map(([client]) => {
     const { clientId, host, search } = client!
     const { listener, addresses, isPerClient, sinceMs } = search!
     return {

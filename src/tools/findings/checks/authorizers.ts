@@ -1,6 +1,5 @@
 // Compares how the nodes authorize. Each node decides by its own configuration, so the weakest one counts.
 import type { AuthorizerEvidence, DamageEvidence } from '../../../../protocol/observations.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import type { Finding } from '../finding.ts'
 import { listed } from '../words.ts'
 
@@ -42,7 +41,7 @@ const ignoredAcls = (open: readonly Node[], isOffEverywhere: boolean): Finding =
 
 /** A rolling change of these keys passes through such a state. */
 function differing(nodes: readonly Node[], key: string, textOf: (node: Node) => string): Finding[] {
-  const byValue = groupBy(nodes, textOf)
+  const byValue = Map.groupBy(nodes, textOf)
   if (byValue.size < 2) return []
   return [
     {

@@ -1,5 +1,4 @@
 import { STALL_MS } from '../../../../protocol/observations.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { offsetKey } from '../groups.ts'
@@ -43,7 +42,7 @@ export async function offsetsBeyondEnd(survey: Survey): Promise<Finding[]> {
   if (suspects.size === 0) return []
   const beyond = (await survey.offsets()).filter((one) => suspects.has(offsetKey(one)))
   return Array.from(
-    groupBy(beyond, ({ groupId }) => groupId),
+    Map.groupBy(beyond, ({ groupId }) => groupId),
     ([groupId, all]) => {
       const { topic, partition, offset } = all[0]!
       return {

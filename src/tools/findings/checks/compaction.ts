@@ -1,6 +1,5 @@
 import type { CompactionObstacle } from '../../../../protocol/observations.ts'
 import type { ClusterCommands } from '../../../base/advice.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { count, duration } from '../words.ts'
@@ -41,7 +40,7 @@ export function compactionBehind({ client, partitionHistory, nowMs }: Survey): F
       ? { topic, partition, ...compaction }
       : [],
   )
-  return [...groupBy(behind, ({ topic }) => topic)].map(([topic, partitions]) => {
+  return [...Map.groupBy(behind, ({ topic }) => topic)].map(([topic, partitions]) => {
     const { partition, dueSinceMs, dirtyBytes, obstacle } = partitions[0]!
     const { evidence, advice, command } = causes(client.commands, topic)[obstacle ?? 'unknown']
     return {

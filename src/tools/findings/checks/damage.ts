@@ -1,6 +1,5 @@
 import type { DamageEvidence } from '../../../../protocol/observations.ts'
 import { acceptLossCommand, type ClusterCommands, dumpLogCommand } from '../../../base/advice.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { NotOffered } from '../../client/client-error.ts'
 import { NO_DAMAGE_REPORT, silenceOf } from '../../client/damage.ts'
 import { observationsOf, ofOtherRelease } from '../../client/observations.ts'
@@ -179,7 +178,7 @@ const lastRound = ({ last }: DamageEvidence['scrub']): string =>
 
 const damagedFiles = ({ nodeId, scrub, metadata }: DamageEvidence, commands: ClusterCommands): Finding[] =>
   Array.from(
-    groupBy(
+    Map.groupBy(
       scrub.flaws.filter(({ file }) => !metadata.some((one) => one.file === file)),
       ({ isRepaired }) => isRepaired,
     ),
@@ -207,7 +206,7 @@ const stuckReplicas = ({ nodeId, refusals }: DamageEvidence): Finding[] =>
   }))
 
 const setAsideRecords = ({ nodeId, setAside }: DamageEvidence): Finding[] =>
-  Array.from(groupBy(setAside, partitionKey), ([name, entries]) => ({
+  Array.from(Map.groupBy(setAside, partitionKey), ([name, entries]) => ({
     kind: 'records-set-aside',
     severity: 'warning',
     summary: `Node ${nodeId} has quarantined records of ${name} that may have been committed.`,
@@ -255,7 +254,7 @@ function waitingPartitions({ waiting }: DamageEvidence, survey: Survey): Finding
       metadataOf(survey, topic, partition)?.replicaNodes.some((id) => !survey.state.down.includes(id)),
   )
   return Array.from(
-    groupBy(undecided, ({ topic }) => topic),
+    Map.groupBy(undecided, ({ topic }) => topic),
     ([topic, partitions]) => ({
       kind: 'partition-waiting',
       severity: 'error',

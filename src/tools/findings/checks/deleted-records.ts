@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/group-by.ts'
 import { partitionKey, type TopicPartition } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
@@ -29,23 +28,25 @@ export async function deletedRecords(survey: Survey): Promise<Finding[]> {
   })
   const gaps = [...ahead, ...passedGaps(survey)].filter(({ from, to }) => to - from >= MIN_OFFSETS)
   const distinct = new Map(gaps.map((gap) => [`${partitionKey(gap)} ${gap.groupId}`, gap]))
-  return [...groupBy([...distinct.values()], ({ topic, groupId }) => `${topic} ${groupId}`).values()].map((ofTopic) => {
-    const { groupId, topic } = ofTopic[0]!
-    const lost = ofTopic.reduce((sum, { from, to }) => sum + to - from, 0)
-    return {
-      kind: 'records-deleted',
-      severity: 'warning',
-      summary: `Up to ${count(lost, 'record')} of topic ${topic} were deleted before group ${groupId} read them.`,
-      evidence: ofTopic
-        .slice(0, 3)
-        .map((gap) => `${partitionKey(gap)}: the group was at offset ${gap.from}, but the log began at ${gap.to}.`),
-      advice:
-        'Raise retention.ms or retention.bytes of the topic, or keep the consumers running and fast enough. If the ' +
-        'group is not used any more, delete it.',
-      groupId,
-      topic,
-    }
-  })
+  return [...Map.groupBy([...distinct.values()], ({ topic, groupId }) => `${topic} ${groupId}`).values()].map(
+    (ofTopic) => {
+      const { groupId, topic } = ofTopic[0]!
+      const lost = ofTopic.reduce((sum, { from, to }) => sum + to - from, 0)
+      return {
+        kind: 'records-deleted',
+        severity: 'warning',
+        summary: `Up to ${count(lost, 'record')} of topic ${topic} were deleted before group ${groupId} read them.`,
+        evidence: ofTopic
+          .slice(0, 3)
+          .map((gap) => `${partitionKey(gap)}: the group was at offset ${gap.from}, but the log began at ${gap.to}.`),
+        advice:
+          'Raise retention.ms or retention.bytes of the topic, or keep the consumers running and fast enough. If the ' +
+          'group is not used any more, delete it.',
+        groupId,
+        topic,
+      }
+    },
+  )
 }
 
 /**

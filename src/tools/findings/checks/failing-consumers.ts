@@ -1,7 +1,6 @@
 import { Codec, codecName } from '../../../../protocol/compression/codec.ts'
 import { RECENT_MS } from '../../../../protocol/observations.ts'
 import type { DecodedRecord } from '../../../../protocol/records/record.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { fetchPartitions } from '../../client/fetch.ts'
 import { ISOLATION } from '../../client/offsets.ts'
 import { leaderOf, partitionKey } from '../../client/topic-partitions.ts'
@@ -54,7 +53,7 @@ export async function failingConsumers(survey: Survey): Promise<FailingConsumers
   const undecided: Finding[] = []
   const all = await attemptsOf(survey)
   all.sort((one, other) => other.codecs.length - one.codecs.length)
-  for (const ofGroup of groupBy(all, ({ groupId }) => groupId).values()) {
+  for (const ofGroup of Map.groupBy(all, ({ groupId }) => groupId).values()) {
     const short = ofGroup.find(commitsTooFew)
     const loops = ofGroup.filter((one) => isLoop(survey, one) && isRunning(survey, one))
     const slow = loops.find((one) => isSlow(survey, one))
@@ -156,7 +155,7 @@ async function suspectsOf(survey: Survey): Promise<Suspect[]> {
   const groupIds = new Set(Array.from(places.values(), ({ groupId }) => groupId))
   const all = (await survey.offsets()).filter((one) => one.offset >= 0 && groupIds.has(one.groupId))
   const commits = new Map(all.map((one) => [keyOf(one), one]))
-  const byGroup = groupBy(all, ({ groupId }) => groupId)
+  const byGroup = Map.groupBy(all, ({ groupId }) => groupId)
   return [...places].flatMap(([key, beginning]) => {
     const place = commits.get(key) ?? beginning
     const span = spans.get(partitionKey(place))

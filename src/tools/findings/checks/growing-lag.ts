@@ -1,5 +1,4 @@
 import { STALL_MS } from '../../../../protocol/observations.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import type { GroupOffset } from '../groups.ts'
@@ -30,7 +29,7 @@ export async function growingLag(survey: Survey): Promise<Finding[]> {
   const trends = (await survey.offsets()).flatMap(
     (one) => trendOf(survey, one, pasts.get(`${partitionKey(one)} ${one.groupId}`)) ?? [],
   )
-  return [...groupBy(trends, ({ groupId }) => groupId).values()]
+  return [...Map.groupBy(trends, ({ groupId }) => groupId).values()]
     .filter((all) => total(all, 'written') - total(all, 'read') >= MIN_GROWTH)
     .map(findingOf)
 }

@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/group-by.ts'
 import { topicConfigs } from '../../client/configs.ts'
 import type { Finding } from '../finding.ts'
 import type { Span, Survey } from '../survey.ts'
@@ -30,7 +29,7 @@ const sizeOf = ({ start, end }: Span): number => end - start
  * partitions or a burst of keyless records. So the check confirms the hot key by sampling recent records.
  */
 export async function hotPartitions(survey: Survey): Promise<Finding[]> {
-  const uneven = [...groupBy([...survey.spans.values()], ({ topic }) => topic)].flatMap(([topic, spans]) => {
+  const uneven = [...Map.groupBy([...survey.spans.values()], ({ topic }) => topic)].flatMap(([topic, spans]) => {
     if (OF_TOOL.test(topic)) return []
     if (spans.length < 2 || spans.length !== survey.topics.get(topic)!.partitions.length) return []
     const hot = spans.reduce((largest, span) => (sizeOf(span) > sizeOf(largest) ? span : largest))
@@ -51,7 +50,7 @@ export async function hotPartitions(survey: Survey): Promise<Finding[]> {
   for (const { hot, total, partitions } of survey.firstOf(streams, MAX_READ, 'uneven topic')) {
     const read = () => survey.firstRecords(hot, hot.stable - SAMPLE.most, hot.stable)
     const records = (await survey.attempt('Hot partitions', read)) ?? []
-    const byKey = groupBy(
+    const byKey = Map.groupBy(
       records.filter(({ key }) => key !== null),
       ({ key }) => key!.toString('latin1'),
     )

@@ -1,5 +1,4 @@
 import { RECENT_MS } from '../../../../protocol/observations.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { clientKey } from '../../../clients/identity.ts'
 import type { Member } from '../chronicle.ts'
 import type { Finding } from '../finding.ts'
@@ -26,7 +25,7 @@ export function leftoversOf({ chronicle, judgesRepeats, nowMs }: Survey, group: 
   )
   const isSeries = (same: readonly Member[]) =>
     same.at(-1)!.connectedMs > same[0]!.joinedMs! && nowMs - same.at(-1)!.joinedMs! <= RECENT_MS
-  const series = [...groupBy(joined, clientKey).values()].find(isSeries)
+  const series = [...Map.groupBy(joined, clientKey).values()].find(isSeries)
   if (series === undefined) return undefined
   const { clientId, host } = series[0]!
   return `${series.length} members ${clientId === '' ? 'without a client id' : `with the client id ${clientId}`} on ${host} joined one after another, and none left.`

@@ -1,5 +1,4 @@
 import type { TruncationEvidence } from '../../../../protocol/observations.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { settingFor } from '../setting-for.ts'
@@ -12,7 +11,7 @@ const MAX_EVIDENCE = 5
 
 /** Finds acknowledged records that a replica had to remove because the new leader did not have them. */
 export function lostRecords(survey: Survey): Finding[] {
-  return [...groupBy(survey.truncations, partitionKey)].flatMap(([key, all]) => {
+  return [...Map.groupBy(survey.truncations, partitionKey)].flatMap(([key, all]) => {
     // A restarted broker does not know whether the records it truncates were ever acknowledged. Report such a
     // truncation only if the partition has an acks=1 producer, because records acknowledged with acks=all are safe from
     // truncation.

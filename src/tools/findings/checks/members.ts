@@ -1,5 +1,4 @@
 import { RECENT_MS } from '../../../../protocol/observations.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { topicsOf } from '../groups.ts'
@@ -87,7 +86,7 @@ export const idleMembers = (survey: Survey): Finding[] =>
 export const unreadPartitions = (survey: Survey): Finding[] =>
   [...survey.groups.values()].flatMap((group) => {
     const { groupId, members, isPlain } = group
-    const subscriptions = groupBy(members, ({ topics }) => topics.toSorted().join(', '))
+    const subscriptions = Map.groupBy(members, ({ topics }) => topics.toSorted().join(', '))
     if (!isPlain || subscriptions.size < 2 || !survey.isSettled(group, ASSIGNMENT_MS)) return []
     const read = new Set(
       members.flatMap(({ topics, partitions }) =>

@@ -1,6 +1,5 @@
 import { RECENT_MS } from '../../../../protocol/observations.ts'
 import type { Offsets } from '../../../../protocol/offsets.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { isLookingGroup } from '../../../clients/identity.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Reading } from '../chronicle.ts'
@@ -50,12 +49,14 @@ export async function missedRecords(survey: Survey): Promise<Finding[]> {
     return span && skips.length > 0 ? { span, readings, skips } : []
   })
   if (byPartition.length === 0) return []
-  const commits = groupBy(await survey.offsets(), partitionKey)
+  const commits = Map.groupBy(await survey.offsets(), partitionKey)
   const unread = byPartition.flatMap(({ span, readings, skips }) =>
     hasOlderGroup(span, readings, commits.get(partitionKey(span))) ? skips.filter(({ isAgain }) => isAgain) : skips,
   )
   unread.sort((one, other) => one.span.partition - other.span.partition)
-  const byTopic = [...groupBy(unread, (one) => JSON.stringify([one.span.topic, one.groupIds, one.isAgain])).values()]
+  const byTopic = [
+    ...Map.groupBy(unread, (one) => JSON.stringify([one.span.topic, one.groupIds, one.isAgain])).values(),
+  ]
   const findings: Finding[] = []
   for (const ofTopic of survey.firstOf(byTopic, MAX_READ, 'late subscription')) {
     const missed = await survey.attempt('Missed records', () => countOf(survey, ofTopic))
@@ -87,11 +88,11 @@ function skipsIn({ chronicle, groups, nowMs }: Survey, span: Span, all: readonly
   })
   const readBy = (readings: readonly Reading[]) =>
     coverages.get(readings) ?? coverages.set(readings, new Coverage(readings.map(rangeOf))).get(readings)!
-  const starts = groupBy(
+  const starts = Map.groupBy(
     proven.flatMap(({ began, groupIds }) => groupIds.map((id) => ({ key: `${began.offset} ${id}`, began }))),
     ({ key }) => key,
   )
-  const ofGroups = groupBy(
+  const ofGroups = Map.groupBy(
     proven.filter(({ groupIds }) => groupIds.length === 1),
     ({ groupIds }) => groupIds[0]!,
   )

@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/group-by.ts'
 import { clientKey } from '../../../clients/identity.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
@@ -6,7 +5,7 @@ import { clientSubject, listed } from '../words.ts'
 
 /** Notes the clients that work here, and would not on Apache Kafka 4 (ADR 3). */
 export const oldVersions = (survey: Survey): Finding[] =>
-  Array.from(groupBy(survey.oldVersions, clientKey).values(), (uses) => {
+  Array.from(Map.groupBy(survey.oldVersions, clientKey).values(), (uses) => {
     const { clientId } = uses[0]!
     const requests = listed(uses.map(({ api, version }) => `${api} v${version}`))
     return {

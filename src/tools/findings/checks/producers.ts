@@ -1,5 +1,4 @@
 import { FIRST_DELIVERY_ADVICE } from '../../../../protocol/remedies.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { CLI_CLIENT_ID } from '../../../clients/identity.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
@@ -10,7 +9,7 @@ export function singleUseProducers({ clients, nowMs }: Survey): Finding[] {
   // Each run of `odradek produce` has to create its own producer.
   const found = clients.filter(({ singleUse, clientId }) => singleUse && clientId !== CLI_CLIENT_ID)
   return Array.from(
-    groupBy(found, ({ clientId }) => clientId),
+    Map.groupBy(found, ({ clientId }) => clientId),
     ([clientId, [client]]) => {
       const { connections, withinMs, atMs } = client!.singleUse!
       return {
@@ -35,7 +34,7 @@ export function timestampsInSeconds({ clients, topics }: Survey): Finding[] {
   const writes = clients.flatMap(({ clientId, writes }) =>
     writes.flatMap(({ topic, inSeconds }) => (inSeconds && topics.has(topic) ? { clientId, topic, inSeconds } : [])),
   )
-  return [...groupBy(writes, ({ topic, clientId }) => `${topic} ${clientId}`).values()].map(([write]) => {
+  return [...Map.groupBy(writes, ({ topic, clientId }) => `${topic} ${clientId}`).values()].map(([write]) => {
     const { clientId, topic, inSeconds } = write!
     const dayOf = (ms: number) => new Date(ms).toISOString().slice(0, 10)
     return {
@@ -56,7 +55,7 @@ export function timestampsInSeconds({ clients, topics }: Survey): Finding[] {
 /** Notes the clients that have kept a batch only because of the guard of first batches (ADR 42). */
 export const savedFirstBatches = ({ savedBatches }: Survey): Finding[] =>
   Array.from(
-    groupBy(savedBatches, ({ clientId }) => clientId),
+    Map.groupBy(savedBatches, ({ clientId }) => clientId),
     ([clientId, saved]) => ({
       kind: 'first-batch-saved',
       severity: 'warning',

@@ -8,7 +8,6 @@ import {
 } from '../../../../protocol/observations.ts'
 import { PROXY_HEADER_PROBLEM } from '../../../../protocol/proxy-header.ts'
 import { adviceFor, FENCED, isAnswer, REMEDIES } from '../../../../protocol/remedies.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { UNKNOWN_HOST } from '../../../base/network.ts'
 import { CLI_CLIENT_ID, hostKey } from '../../../clients/identity.ts'
 import { denialText, remedyOfDenial } from '../../../journal/denial-text.ts'
@@ -38,7 +37,10 @@ type Refused = Refusal & { readonly client: ClientEvidence }
 /** Finds clients that keep failing: soon if no retry can cure the error, and with any other error once it lasts. */
 export function refusedClients(survey: Survey): Finding[] {
   const { clients, nowMs } = survey
-  const [byId, byHost] = [groupBy(clients, ({ clientId }) => clientId), groupBy(clients, ({ host }) => hostKey(host))]
+  const [byId, byHost] = [
+    Map.groupBy(clients, ({ clientId }) => clientId),
+    Map.groupBy(clients, ({ host }) => hostKey(host)),
+  ]
   const mayBeCured = (one: Refused) => hasLoggedIn(one, byHost.get(hostKey(one.client.host))!, nowMs)
   const isProblem = (one: Refused): boolean => {
     const { client, api, error } = one
@@ -62,7 +64,7 @@ export function refusedClients(survey: Survey): Finding[] {
     REMEDIES[error] === FENCED
       ? `${client.clientId} fenced ${transactionalId}`
       : `${client.clientId || hostKey(client.host)} ${error} ${denialKey(denial) ?? topic}`
-  return [...groupBy(withLikelyHosts(refused), keyOf).values()].flatMap((series): Finding | [] => {
+  return [...Map.groupBy(withLikelyHosts(refused), keyOf).values()].flatMap((series): Finding | [] => {
     const times = series.reduce((sum, one) => sum + one.count, 0)
     const forMs = nowMs - series.reduce((first, { sinceMs }) => Math.min(first, sinceMs), nowMs)
     if (times < MIN_REFUSALS || forMs < SETUP_MS) return []

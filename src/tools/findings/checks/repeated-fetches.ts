@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/group-by.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Reading } from '../chronicle.ts'
 import type { Finding } from '../finding.ts'
@@ -17,7 +16,7 @@ export async function repeatedFetches(survey: Survey): Promise<Finding[]> {
   )
   const commits = loops.length === 0 ? [] : await survey.offsets()
   return Array.from(
-    groupBy(loops, ({ groupIds }) => groupIds[0]!),
+    Map.groupBy(loops, ({ groupIds }) => groupIds[0]!),
     ([groupId, [first]]) => {
       const commit = commits.find(
         (one) => one.groupId === groupId && one.offset >= 0 && partitionKey(one) === partitionKey(first!.began),

@@ -1,6 +1,5 @@
 import type { NodeEvidence } from '../../../../protocol/observations.ts'
 import type { ClusterCommands } from '../../../base/advice.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import type { Client, TopicMetadata } from '../../client/client.ts'
 import { NotOffered } from '../../client/client-error.ts'
 import { type Reassignment, reassignmentKey } from '../../client/cluster-info.ts'
@@ -126,7 +125,7 @@ export async function replicasOutOfSync(
       !adding.get(reassignmentKey({ topic, partitionIndex: partition }))?.includes(replica),
   )
   return Array.from(
-    groupBy(unexpected, ({ replica }) => replica),
+    Map.groupBy(unexpected, ({ replica }) => replica),
     ([nodeId, replicas]) => {
       const longestMs = replicas.reduce((longest, { forMs }) => Math.max(longest, forMs), 0)
       return {

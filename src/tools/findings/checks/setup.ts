@@ -1,6 +1,5 @@
 // Finds what a change of the cluster has left unfinished.
 import type { DamageEvidence } from '../../../../protocol/observations.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { reassignments } from '../../client/cluster-info.ts'
 import { observationsOf } from '../../client/observations.ts'
 import { idsOf, liveQuorum } from '../../client/quorum-info.ts'
@@ -15,7 +14,7 @@ const NEW_ADDRESS_MS = 5000
 /** Reports what the nodes have found themselves, once for all that say the same. */
 export function mismatches(nodes: readonly DamageEvidence[], { client }: Survey): Finding[] {
   const all = nodes.flatMap(({ nodeId, setup }) => setup.mismatches.map((one) => ({ ...one, nodeId })))
-  return Array.from(groupBy(all, ({ summary }) => summary).values(), (same) => {
+  return Array.from(Map.groupBy(all, ({ summary }) => summary).values(), (same) => {
     const { kind, summary, advice, command } = same[0]!
     const ids = same.map(({ nodeId }) => nodeId).sort((one, other) => one - other)
     return {

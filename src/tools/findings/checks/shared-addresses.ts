@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/group-by.ts'
 import { formatHostPort } from '../../../net/listener.ts'
 import { NotOffered } from '../../client/client-error.ts'
 import type { Finding } from '../finding.ts'
@@ -7,7 +6,7 @@ import { listed } from '../words.ts'
 
 /** Finds brokers that advertise the address of another broker. */
 export function sharedAddresses({ brokers }: Nodes): Finding[] {
-  const byAddress = groupBy(
+  const byAddress = Map.groupBy(
     brokers.filter(({ isFenced }) => !isFenced),
     (broker) => formatHostPort(broker),
   )

@@ -1,6 +1,5 @@
 import type { DamageEvidence } from '../../../../protocol/observations.ts'
 import type { ClusterCommands } from '../../../base/advice.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import type { Finding } from '../finding.ts'
 import { count, listed } from '../words.ts'
 
@@ -32,7 +31,7 @@ const stoppedBy = (keys: readonly string[]): string =>
 function overwrittenConfigs({ overwritten }: DamageEvidence, commands: ClusterCommands): Finding[] {
   const [first] = overwritten
   if (first === undefined) return []
-  const stopped = [...groupBy(overwritten, ({ keys }) => stoppedBy(keys))].map(
+  const stopped = [...Map.groupBy(overwritten, ({ keys }) => stoppedBy(keys))].map(
     ([what, topics]) => `${what} in ${count(topics.length, 'topic')}: ${listed(topics.map(({ topic }) => topic))}`,
   )
   return [

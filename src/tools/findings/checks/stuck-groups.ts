@@ -1,5 +1,4 @@
 import { STALL_MS } from '../../../../protocol/observations.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { type GroupOffset, offsetKey } from '../groups.ts'
@@ -43,7 +42,7 @@ export async function stuckGroups(survey: Survey, watch: Watch | undefined): Pro
   if (stalls.length === 0) return []
   const offsets = await survey.offsets()
   const current = new Set(offsets.map(offsetKey))
-  const byGroup = groupBy(offsets, ({ groupId }) => groupId)
+  const byGroup = Map.groupBy(offsets, ({ groupId }) => groupId)
   const uncommitted = stalls.flatMap(
     (stall) => (stall.offset < 0 && withoutCommit(survey, stall, byGroup.get(stall.groupId) ?? [])) || [],
   )
@@ -61,7 +60,7 @@ export async function stuckGroups(survey: Survey, watch: Watch | undefined): Pro
       span && (await survey.attempt('Stuck groups', () => survey.firstRecords(span, stall.offset, stall.end)))
     if (span && waiting?.length) stuck.push({ ...stall, lag: span.end - stall.offset, next: waiting[0]!.offset })
   }
-  return [...groupBy(stuck, ({ groupId }) => groupId).values()].map((ofGroup) => {
+  return [...Map.groupBy(stuck, ({ groupId }) => groupId).values()].map((ofGroup) => {
     const first = ofGroup[0]!
     return findingOf(survey, ofGroup, movesElsewhere(survey, first, all, byGroup.get(first.groupId) ?? []))
   })

@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/group-by.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { clientText, duration } from '../words.ts'
@@ -15,7 +14,7 @@ export function throttledClients({ client, clients, nowMs }: Survey): Finding[] 
     return share >= ALWAYS.share && forMs >= ALWAYS.forMs ? { clientId, user, api, share, forMs } : []
   })
   return Array.from(
-    groupBy(throttled, ({ clientId }) => clientId),
+    Map.groupBy(throttled, ({ clientId }) => clientId),
     ([clientId, [first]]) => {
       const { user, api, share, forMs } = first!
       return {

@@ -1,7 +1,6 @@
 import type { TieredPartition } from '../../../../protocol/observations.ts'
 import type { LedTieredPartition, StoreEvidence } from '../../../../protocol/store-observations.ts'
 import type { ClusterCommands } from '../../../base/advice.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { askStore, tieredPartitions } from '../../client/tiering.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
@@ -42,7 +41,7 @@ function barredStore(
   const lasting = barred.filter(
     ({ kind, sinceMs, isRefused }) => kind !== 'unusable' || isRefused || nowMs - sinceMs >= FAILING_MS,
   )
-  return [...groupBy(lasting, ({ kind }) => kind)].map(([kind, brokers]) => ({
+  return [...Map.groupBy(lasting, ({ kind }) => kind)].map(([kind, brokers]) => ({
     kind: 'store-barred',
     severity: 'error',
     summary: 'Nothing is uploaded to tiered storage or deleted there, so all segments stay on the disks.',
@@ -53,7 +52,7 @@ function barredStore(
 
 function storeAhead(all: readonly Led[], commands: ClusterCommands): Finding[] {
   const ahead = all.flatMap(({ beyond, ...one }) => (beyond ? { ...one, ...beyond } : []))
-  return [...groupBy(ahead, ({ topic }) => topic)].map(([topic, partitions]) => {
+  return [...Map.groupBy(ahead, ({ topic }) => topic)].map(([topic, partitions]) => {
     const { partition, start, end } = partitions[0]!
     return {
       kind: 'store-ahead',
@@ -76,7 +75,7 @@ function failedReads(all: readonly Led[], nowMs: number, commands: ClusterComman
   const failed = all.flatMap(({ readFailure, ...one }) =>
     readFailure && nowMs - readFailure.atMs < RECENT_MS ? { ...one, ...readFailure } : [],
   )
-  return [...groupBy(failed, ({ topic }) => topic)].map(([topic, partitions]) => {
+  return [...Map.groupBy(failed, ({ topic }) => topic)].map(([topic, partitions]) => {
     const { nodeId, partition, offset, reason, atMs } = partitions[0]!
     return {
       kind: 'remote-read-failed',
@@ -98,7 +97,7 @@ function uploadsBehind(all: readonly Led[], nowMs: number): Finding[] {
   const behind = all
     .filter((one) => waitedMs(one) >= (one.lastError === undefined ? SLOW_MS : FAILING_MS))
     .sort((one, other) => waitedMs(other) - waitedMs(one))
-  return [...groupBy(behind, ({ nodeId }) => nodeId)].map(([nodeId, partitions]) => {
+  return [...Map.groupBy(behind, ({ nodeId }) => nodeId)].map(([nodeId, partitions]) => {
     const total = (field: 'lagSegments' | 'lagBytes') => partitions.reduce((sum, one) => sum + one[field], 0)
     const error = partitions.find(({ lastError }) => lastError !== undefined)?.lastError
     return {

@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/group-by.ts'
 import { type OpenTransaction, openTransactions } from '../../client/open-transactions.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import { listTransactions, transactionInfo } from '../../client/transaction-info.ts'
@@ -47,7 +46,7 @@ export async function openTransactionsOf(survey: Survey): Promise<Finding[]> {
 /** Returns the producers that have ended their connections to all brokers, by transactional id. */
 function goneProducers({ transactors, nowMs, hasAllHistory, groups }: Survey): Map<string, Gone> {
   const gone = new Map<string, Gone>()
-  for (const [id, all] of groupBy(hasAllHistory ? transactors : [], ({ transactionalId }) => transactionalId)) {
+  for (const [id, all] of Map.groupBy(hasAllHistory ? transactors : [], ({ transactionalId }) => transactionalId)) {
     const goneMs = Math.max(...all.map((one) => one.goneMs ?? 0))
     if (goneMs === 0 || nowMs - goneMs < RECONNECT_MS || all.some(({ isConnected }) => isConnected)) continue
     const { waitingGroupId } = all.find((one) => groups.get(one.waitingGroupId ?? '')?.members.length) ?? {}
@@ -63,7 +62,7 @@ async function inPartitions(survey: Survey, gone: ReadonlyMap<string, Gone>): Pr
   const firstOpen = (await openTransactions(client, heldUp)).filter(
     (one) => one.startOffset === spans.get(partitionKey(one))?.stable,
   )
-  const open = groupBy(firstOpen, ({ producerId }) => producerId)
+  const open = Map.groupBy(firstOpen, ({ producerId }) => producerId)
   if (open.size === 0) return []
   const producerIds = survey.firstOf([...open.keys()], MAX_ASKED, 'open transaction')
   const ids = new Map(

@@ -1,5 +1,4 @@
 import { STALL_MS } from '../../../../protocol/observations.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import { ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { type Group, topicsOf } from '../groups.ts'
@@ -27,7 +26,7 @@ export async function unassignedPartitions(survey: Survey): Promise<Finding[]> {
     if (records?.length) waiting.push(span)
   }
   return Array.from(
-    groupBy(waiting, ({ groupId }) => groupId),
+    Map.groupBy(waiting, ({ groupId }) => groupId),
     ([groupId, spans]) => ({
       kind: 'unread-partitions',
       key: [groupId, 'unassigned'],

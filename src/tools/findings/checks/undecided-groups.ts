@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/group-by.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import type { GroupOffset } from '../groups.ts'
@@ -51,7 +50,7 @@ export async function undecidedGroups(
     .flatMap((stall) => doubtOf(survey, stall) ?? [])
     .filter(({ offset, to, end }) => offset < Math.min(to, end))
     .sort((one, other) => other.to - other.offset - (one.to - one.offset))
-  const groups = [...groupBy(doubts, ({ groupId }) => groupId).values()]
+  const groups = [...Map.groupBy(doubts, ({ groupId }) => groupId).values()]
   const described = failing.splice(0, MAX_DESCRIBED)
   for (let reads = 0; reads < MAX_READ && groups.length > 0 && described.length < MAX_DESCRIBED; reads++) {
     const ofGroup = groups.shift()!

@@ -1,5 +1,4 @@
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
-import { groupBy } from '../../../base/group-by.ts'
 import type { Client, TopicMetadata } from '../../client/client.ts'
 import { ClientError } from '../../client/client-error.ts'
 import { brokersAt } from '../../client/cluster-info.ts'
@@ -160,7 +159,7 @@ async function onFullDisks(
     const dirs = disks?.flatMap(({ dir, isFull }) => (isFull ? dir : [])) ?? []
     return stored.filter(({ nodeId, dir, isFuture }) => nodeId === id && !isFuture && dirs.includes(dir))
   }
-  return groupBy((await Promise.all(brokers.map(ofBroker))).flat(), partitionKey)
+  return Map.groupBy((await Promise.all(brokers.map(ofBroker))).flat(), partitionKey)
 }
 
 /** A follower stays in sync with a wrong address, or without a link to another follower, until one of them leads. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parse } from 'yaml'
 import { YamlFile } from '../../../../src/entry/cli/compose/yaml-file.ts'
@@ -32,5 +32,5 @@ t.test('random edits to a YAML file that uses anchors survive printing the file 
     }
     assert.deepEqual(parse(file.print(content), { schema: 'failsafe', merge: true }), content)
   })
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 60 }))
+  await t.resolves(fc.assert(property, { numRuns: 60 }))
 })

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { offsetsCsv, readOffsetsCsv } from '../../../../src/entry/cli/groups/offsets-csv.ts'
 import { temporaryDir } from '../../../temporary-dir.ts'
@@ -57,7 +57,7 @@ t.test('offsets that are formatted as CSV and then parsed are unchanged, for any
     },
     { noNullPrototype: true },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(row, { minLength: 1 }), (rows) => {
       t.strictSame(read(offsetsCsv(rows, { withGroup: true })), rows)
     }),

@@ -211,6 +211,6 @@ t.test('a result that would not work is reported as blocked, with the cause', as
 t.test(
   'a generated file with networks, profiles, anchors and conditions starts, or the report says why not',
   async (t) => {
-    t.ok(checkGeneratedFiles(30) > 10, 'more than a third of the files are converted')
+    t.ok((await checkGeneratedFiles(30)) > 10, 'more than a third of the files are converted')
   },
 )

@@ -1,6 +1,6 @@
 // A property over generated compose files. It judges a result by the rules of Compose and KRaft, without the converter's code.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parse, stringify } from 'yaml'
 import { YamlFile } from '../../../../src/entry/cli/compose/yaml-file.ts'
 import { Conversion } from '../../../../src/entry/docker/compose/convert.ts'
@@ -128,7 +128,7 @@ function assertKeeps(before: Services, after: Services): void {
 }
 
 /** Throws unless each file is converted well, or blocked for its networks or profiles. Counts the converted files. */
-export function checkGeneratedFiles(numRuns: number): number {
+export async function checkGeneratedFiles(numRuns: number): Promise<number> {
   let converted = 0
   const property = fc.property(files, (text) => {
     const file = new YamlFile('file', text)
@@ -143,6 +143,6 @@ export function checkGeneratedFiles(numRuns: number): number {
     assertKeeps(before, after)
     for (const chosen of PROFILE_CHOICES) assertStarts(after, chosen)
   })
-  fc.assert(property, { numRuns })
+  await fc.assert(property, { numRuns })
   return converted
 }

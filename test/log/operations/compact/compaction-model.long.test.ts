@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { batches } from '../../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../../protocol/records/build.ts'
@@ -191,7 +191,7 @@ class Workload {
 
 t.test('a reader of a compacted log finds the last record of each key, also after crashes', async () => {
   await fc.assert(
-    fc.asyncProperty(steps, async (list) => {
+    fc.property(steps, async (list) => {
       const workload = new Workload()
       for (const step of list) {
         await workload.run(step as Step)

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { type Chunk, type FileRange, isFileRange } from '../../../../src/base/chunks.ts'
@@ -44,7 +44,7 @@ t.test(
     const sizes = fc.array(fc.integer({ min: 100, max: 30_000 }), { minLength: 1, maxLength: 30 })
     const read = fc.record({ at: fc.nat(), upTo: fc.nat(), maxBytes: fc.nat(80_000), minOneBatch: fc.boolean() })
     let ranges = 0
-    const property = fc.asyncProperty(sizes, fc.nat(), fc.array(read), async (sizes, committed, reads) => {
+    const property = fc.property(sizes, fc.nat(), fc.array(read), async (sizes, committed, reads) => {
       const world = new World(sizes, { 'segment.bytes': 100_000 })
       const highWatermark = 1 + (committed % sizes.length)
       world.log.highWatermark = highWatermark

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { buildMarker } from '../../../../protocol/records/control.ts'
 import { DiskError } from '../../../../src/base/disk.ts'
@@ -50,7 +50,7 @@ t.test(
   'a truncated log goes on like one that never had the removed batches, wherever its high watermark is',
   async (t) => {
     const some = fc.array(writes, { maxLength: 12 })
-    const property = fc.asyncProperty(some, some, some, fc.nat(16), async (kept, removed, later, highWatermark) => {
+    const property = fc.property(some, some, some, fc.nat(16), async (kept, removed, later, highWatermark) => {
       const [cut, model] = [new LogWorld(CONFIG), new LogWorld(CONFIG)]
       write(cut, [...kept, ...removed])
       write(model, kept)

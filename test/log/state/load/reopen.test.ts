@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { buildMarker } from '../../../../protocol/records/control.ts'
 import { DiskError } from '../../../../src/base/disk.ts'
@@ -35,7 +35,7 @@ const derived = ({ log }: LogWorld) => ({
 })
 
 t.test('a log that is stopped, killed or loses an index ends up like a log that kept running', async (t) => {
-  const property = fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 40 }), async (steps) => {
+  const property = fc.property(fc.array(step, { minLength: 20, maxLength: 40 }), async (steps) => {
     const [steady, restarted] = [new LogWorld(), new LogWorld()]
     const sequences = [0, 0]
     let leaderEpoch = 0

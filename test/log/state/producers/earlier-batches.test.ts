@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { decodeEarlierBatches } from '../../../../protocol/checkpoint/earlier-batches.ts'
 import { decodeProducerSnapshot } from '../../../../protocol/checkpoint/producer-snapshot.ts'
@@ -52,7 +52,7 @@ t.test('the file has its format, and the snapshot that of Apache Kafka', async (
 t.test('a log remembers the same batches with and without stops, kills, rolls and cuts', async (t) => {
   const kind = fc.constantFrom('send', 'send', 'send', 'send', 'roll', 'stop', 'kill', 'cut')
   const steps = fc.array(fc.record({ kind, number: fc.nat(2) }), { minLength: 20, maxLength: 50 })
-  const property = fc.asyncProperty(steps, async (steps) => {
+  const property = fc.property(steps, async (steps) => {
     const w = new LogWorld()
     const stored: number[] = []
     const offsetsOf = (id: number) => stored.flatMap((producerId, offset) => (producerId === id ? offset : []))

@@ -1,5 +1,4 @@
 // Turns the answer of the route /api/flow into boxes and arrows.
-import { groupBy } from '../../../../base/group-by.ts'
 import type { Flow } from '../../answers.ts'
 import { type Box, boxKey } from './box.ts'
 import { servicesOf } from './services.ts'
@@ -53,7 +52,7 @@ export function graphOf(flow: Flow): Graph {
   const empty = new Set(
     topics.flatMap(({ name, total }) => (total === 0 && !boxes.has(boxKey('topic', name)) ? name : [])),
   )
-  for (const [reader, ofReader] of groupBy(reads, ({ by, id }) => (by === 'group' ? ofGroup : ofClient).get(id)!)) {
+  for (const [reader, ofReader] of Map.groupBy(reads, ({ by, id }) => (by === 'group' ? ofGroup : ofClient).get(id)!)) {
     const uses = ofReader.map((read): Use => ({ key: `${read.by} ${read.topic} ${read.id}`, topic: read.topic, read }))
     const idle = uses.filter(({ topic }) => reader.kind === 'group' && empty.has(topic))
     for (const use of uses) if (!idle.includes(use)) connect(topicBox(use.topic), reader, 'records', [use])

@@ -1,5 +1,4 @@
 // Decides which clients and groups are one box.
-import { groupBy } from '../../../../base/group-by.ts'
 import type { Flow } from '../../answers.ts'
 import { serviceName } from '../../flow/service-name.ts'
 import { type Box, boxKey } from './box.ts'
@@ -46,7 +45,7 @@ export function servicesOf(flow: Flow): Services {
     ...reads.flatMap(({ by, id }) => (by === 'client' ? id : [])),
   ])
   const all = new Set([...active, ...groups.flatMap(({ clientIds }) => clientIds)])
-  for (const [service, clientIds] of groupBy([...all], serviceName)) {
+  for (const [service, clientIds] of Map.groupBy([...all], serviceName)) {
     const joined = groups.filter((group) => servicesIn(group).includes(service))
     const own = isShared(flow, service, joined) ? [] : joined
     const groupIds = own.map(({ id }) => id)

@@ -77,7 +77,9 @@ final class OwnedProcess {
         }
         if (log.isEmpty()) log.append("the broker has ended with code ").append(process.onExit().join().exitValue());
         var message = log.toString().strip();
-        ready.completeExceptionally(new OdradekException(message.startsWith("setsid:") ? message + IF_IT_CANNOT_RUN : message));
+        if (message.startsWith("setsid:")) message += IF_IT_CANNOT_RUN;
+        if (message.contains("libatomic.so")) message += ". Install the package libatomic1, or libatomic on Fedora and RHEL.";
+        ready.completeExceptionally(new OdradekException(message));
     }
 
     void stop() {
