@@ -42,8 +42,8 @@ t.test(
 
 t.test('a broker without a console loads no code of the console', async (t) => {
   const loaded = await scriptsLoadedByBroker()
-  t.strictSame(loaded.match(/(?<=\/dist\/src\/tools\/)(console|findings)\/.*|.*\/node_modules\/preact\/.*/g), [
-    'console/open.js',
+  t.strictSame(loaded.match(/(?<=\/src\/tools\/)(console|findings)\/.*|.*\/node_modules\/preact\/.*/g), [
+    'console/open.ts',
   ])
 })
 

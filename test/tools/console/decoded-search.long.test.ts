@@ -237,7 +237,8 @@ t.test(
       const routes = routesAt(guarded.consoleUrl)
       t.match(await routes.refusal('POST', 'subject', { name: 's', schema: '"long"' }), message)
       t.match(await routes.refusal('DELETE', 'subject?name=s'), message)
-      t.match(await routes.get('subject?name=s'), { versions: { length: 1 } })
+      t.match(await guarded.messages('_schemas'), { length: 1 })
+      if (!('authorizer.class.name' in config)) t.match(await routes.get('subject?name=s'), { versions: { length: 1 } })
     }
   },
 )

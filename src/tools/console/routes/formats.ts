@@ -12,6 +12,7 @@ import { topicOf } from '../outdated.ts'
 import { kept, VIEWS } from '../records/kept.ts'
 import { search } from '../records/search.ts'
 import { kindOf, shown } from '../records/shown.ts'
+import { checkReadable } from '../schema-rights.ts'
 import { withRecord } from './records.ts'
 
 /** The newest records may be tombstones, or lack a key. */
@@ -100,6 +101,7 @@ export const FORMATS = [
     run: async (call, { part, format: name = 'file', subject, version, message }) => {
       const kind = oneOfTexts('format', name, [...PLAIN_FORMATS, 'file'])
       const which = oneOfTexts('part', part, PARTS)
+      if (subject) await checkReadable(call, subject)
       const format = subject ? { subject, version, message } : kind === 'file' ? fileOf(call, which, message) : kind
       const messages = await call.serdes.messagesOf(format)
       // The user needs the messages also if this version lacks the chosen one, or if its example is too large.

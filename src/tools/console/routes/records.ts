@@ -31,6 +31,7 @@ import { nextMatches } from '../records/matches.ts'
 import { paceOf } from '../records/pace.ts'
 import { search } from '../records/search.ts'
 import { shown } from '../records/shown.ts'
+import { checkReadable } from '../schema-rights.ts'
 import { viewedAs } from '../serdes.ts'
 
 const DEFAULT_LIMIT = 50
@@ -137,6 +138,8 @@ async function encoded(call: Call, record: NewRecord): Promise<PlacedRecord> {
     if (given === undefined || bytes === null) continue
     const hasSubject = given.subject !== undefined
     if (hasSubject) registryOf(call)
+    // The errors of an encoding tell the fields of a schema. An edited record has shown them already.
+    if (hasSubject && !given.original) await checkReadable(call, given.subject)
     const format = given.format ?? call.serdes.formatOf(call.topic, part)
     if (hasSubject || given.original || (format !== undefined && format !== 'text' && format !== 'bytes'))
       await checkEmbeddedJson(`a ${part} with a ${hasSubject ? 'subject' : 'format'}`, bytes)
@@ -294,13 +297,14 @@ export const RECORDS = [
       const level = oneOfTexts('acks', acks, ['all', 'leader']) === 'all' ? ACKS.ALL : ACKS.LEADER
       const read = fromRecordJson(record)
       const value = subject ? { ...(read.given?.value ?? AS_TEXT), subject } : read.given?.value
+      const topic = await topicOf(call)
       const ready = await encoded(call, { ...read, given: { ...read.given, value } })
       if (ready.loss !== undefined && !mayDrop)
         throw new HttpError(
           409,
           `Nothing was written: ${ready.loss}. Undo that change, or allow the edit to drop data.`,
         )
-      return write(call, await topicOf(call), ready, level)
+      return write(call, topic, ready, level)
     },
   }),
   endpoint({

@@ -1,16 +1,15 @@
 import { oneOfTexts, optional, required } from '../../../http/fields.ts'
 import { HttpError } from '../../../http/routes.ts'
 import { list, text } from '../../../http/shape.ts'
-import { ACL_CODES } from '../../../metadata/acls.ts'
 import { apparentType } from '../../../registry/formats/apparent-type.ts'
 import { SCHEMA_TYPES } from '../../../registry/formats/schema.ts'
 import { subjectPath } from '../../../registry/records/registry-client.ts'
-import { clusterOperations } from '../../client/cluster-info.ts'
 import { Done, Registered, Sample, SchemaVersion, Subject, Subjects } from '../answers.ts'
 import { byName, type Call, endpoint, registryOf } from '../endpoint.ts'
 import { checkName } from '../names.ts'
 import { checkShown, shownField } from '../outdated.ts'
 import type { Registry } from '../registry.ts'
+import { checkReadable, mayChangeSchemas, readableSubjects } from '../schema-rights.ts'
 
 const DEFAULT_SUBJECTS = 100
 const MAX_SUBJECTS = 1000
@@ -35,11 +34,13 @@ interface Version {
 
 const get = <T>(registry: Registry, path: string) => registry.request('GET', path) as Promise<T | undefined>
 
-const namesOf = async (registry: Registry) => ((await get<string[]>(registry, '/subjects')) ?? []).toSorted(byName)
+const namesOf = async (call: Call) =>
+  (await readableSubjects(call.client, (await get<string[]>(registryOf(call), '/subjects')) ?? [])).toSorted(byName)
 
 const latestOf = (registry: Registry, name: string) => get<Version>(registry, `${subjectPath(name)}/versions/latest`)
 
 async function ofSubject<T>(call: Call, name: string, path: string): Promise<T> {
+  await checkReadable(call, name)
   const found = await get<T>(registryOf(call), subjectPath(name) + path)
   if (found === undefined) throw new HttpError(404, `Subject ${name} does not exist, or not with this version.`)
   return found
@@ -69,7 +70,7 @@ async function summaries(registry: Registry, names: readonly string[]): Promise<
  */
 async function registryToChange(call: Call): Promise<Registry> {
   const registry = registryOf(call)
-  if ((await clusterOperations(call.client)) & (1 << ACL_CODES.OPERATION.ALTER)) return registry
+  if (await mayChangeSchemas(call.client)) return registry
   throw new HttpError(403, 'Changing schemas needs ALTER on the cluster.')
 }
 
@@ -79,7 +80,7 @@ export const SCHEMAS = [
     path: '/api/subjects',
     doc: 'Lists the subjects of the schema registry.',
     returns: list(text),
-    run: (call) => namesOf(registryOf(call)),
+    run: namesOf,
   }),
   endpoint({
     method: 'GET',
@@ -93,7 +94,7 @@ export const SCHEMAS = [
     run: async (call, { contains = '', limit = DEFAULT_SUBJECTS }) => {
       if (limit > MAX_SUBJECTS) throw new HttpError(400, `limit must be at most ${MAX_SUBJECTS}.`)
       const registry = registryOf(call)
-      const names = (await namesOf(registry)).filter((name) => name.toLowerCase().includes(contains.toLowerCase()))
+      const names = (await namesOf(call)).filter((name) => name.toLowerCase().includes(contains.toLowerCase()))
       return { subjects: await summaries(registry, names.slice(0, limit)), total: names.length }
     },
   }),
@@ -127,7 +128,7 @@ export const SCHEMAS = [
     fields: { name: NAME },
     returns: Sample,
     run: async (call, { name }) => {
-      registryOf(call)
+      await checkReadable(call, name)
       return { json: await call.serdes.sample({ subject: name }) }
     },
   }),
