@@ -28,7 +28,7 @@ const send = (path: string, schema: string, client: string) =>
   ask(`POST ${path}`, { schema, schemaType: 'PROTOBUF' }, { 'Confluent-Client-Version': client })
 
 const decoded = (): Promise<string> =>
-  new Serdes(NO_FORMATS, new RegistryClient(url)).decode(undefined, 'value', RECORD, []).then(
+  new Serdes(NO_FORMATS, new RegistryClient(url)).decode('orders', 'value', RECORD, []).then(
     (found) => jsonTextOf(found!),
     (error) => error.message,
   )

@@ -111,10 +111,10 @@ t.test(
       code: 1,
       stderr: /line 2: .*\$\.id: the required property is missing/,
     })
-    await broker.produce('d', [hex('00 00000063'), { value: { id: 'a' }, valueSubject }])
+    await broker.produce('d', [hex('00 00000063'), { value: { id: 'ab' }, valueSubject }])
     t.match(await run('consume d -e'), {
       code: 1,
-      stdout: /\{"id":"a","note":""\}\n$/,
+      stdout: /\{"id":"ab","note":""\}\n$/,
       stderr: /offset 0 of d-0 .* id 99/,
     })
   },

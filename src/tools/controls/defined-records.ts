@@ -171,11 +171,15 @@ const withBytes = (record: Fields, part: RecordPart, bytes: Buffer | null): Fiel
 /** A key that nothing has decoded is text, or else the JSON of data that is no string. */
 const fittedText = (schema: StandardSchema, text: string, place: string): Promise<unknown> =>
   fitted(schema, text, place).catch((error) => {
+    let data: unknown
     try {
-      return fitted(schema, dataOf({ json: text, by: 'guess' }), place)
+      data = dataOf({ json: text, by: 'guess' })
     } catch {
       throw error
     }
+    // A string is written without quotes, so a key with quotes is another key, and may be in another partition.
+    if (typeof data === 'string') throw error
+    return fitted(schema, data, place)
   })
 
 const reasonOf = (cause: unknown): string => String((cause as Error | undefined)?.message ?? cause)

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { isObject, JsonText } from '../../base/json/value.ts'
 import { inputOfEdit, printOf } from './converted-edit.ts'
 import { exactText } from './exact-text.ts'
-import { jsonText, refuseOpaque, type Warn } from './json-text.ts'
+import { jsonText, refuseOpaque } from './json-text.ts'
 import type { Message, StoredMessage } from './message-types.ts'
 import { dataOf, exactJsonOf, type ReadPart, type ReadParts } from './read-parts.ts'
 import { hasEncodingField } from './record-json.ts'
@@ -74,18 +74,18 @@ export function beforeConversion(record: Fields, part: Part, schema?: object): F
 }
 
 /** Returns the fields of a record. If it is a message or a copy of one, they have the bytes of what is unchanged. */
-export function withOriginals(given: Fields, warn: Warn): Fields {
+export function withOriginals(given: Fields): Fields {
   const origin = originOf(given)
   if (origin === undefined || (given.bytes ?? origin.bytes) !== origin.bytes)
     return given.bytes === undefined ? given : { ...given, ...(given.bytes as object) }
   const record = given.bytes === undefined ? given : beforeConversion(beforeConversion(given, 'key'), 'value')
   const { offset: _, ...fields } = record
-  const [key, value] = PARTS.map((part) => partOf(origin, part, record, warn))
+  const [key, value] = PARTS.map((part) => partOf(origin, part, record))
   const hasItsHeaders = record.offset === origin.offset || WithOrigin.of(record.headers as object)
   return { ...fields, ...key, ...value, headers: hasItsHeaders ? headersOf(origin, record.headers) : record.headers }
 }
 
-function partOf(origin: Origin, part: Part, record: Fields, warn: Warn): Fields {
+function partOf(origin: Origin, part: Part, record: Fields): Fields {
   const [data, bytes, read] = [record[part], origin.bytes[part], origin.parts?.[part]]
   if (bytes === null || data === undefined || data === null) return {}
   // A new record may have taken no more than the time or the headers of a message.
@@ -100,7 +100,7 @@ function partOf(origin: Origin, part: Part, record: Fields, warn: Warn): Fields 
   if (read === undefined) return isKept && isCopy ? original() : {}
   if (ArrayBuffer.isView(data) || (typeof data === 'string' && !isTyped && (isChanged || !isCopy))) return {}
   refuseOpaque(data, part)
-  const json = new JsonText(isCopy && !isChanged ? read.json : jsonText(data, part, warn, exactJsonOf(read)))
+  const json = new JsonText(isCopy && !isChanged ? read.json : jsonText(data, part, exactJsonOf(read)))
   // Plain JSON is its own original.
   return { [part]: json, ...(isCopy && read.by !== 'guess' && original()) }
 }

@@ -3,9 +3,8 @@
 
 import { types } from 'node:util'
 import { isObject, JsonText } from '../../base/json/value.ts'
-import { warnOnce } from '../../base/system/warn-once.ts'
 import { withOriginals } from './copies.ts'
-import { jsonText, RecordJsonError, refuseOpaque, type Warn } from './json-text.ts'
+import { jsonText, RecordJsonError, refuseOpaque } from './json-text.ts'
 import type { PlacedRecord } from './record-file.ts'
 import { fromRecordJson } from './record-json.ts'
 import { PARTS } from './stated-formats.ts'
@@ -61,23 +60,23 @@ export function* inSteps(records: Iterable<PlacedRecord>): Generator<PlacedRecor
   if (step.length > 0) yield step
 }
 
-/** Calls `convert` for one record, and names the record in its errors and warnings. */
-function inPlace<T>(place: string, convert: (warn: Warn) => T): T {
+/** Calls `convert` for one record, and names the record in its errors. */
+function inPlace<T>(place: string, convert: () => T): T {
   try {
-    return convert((problem) => warnOnce(problem, `${place}: ${problem}`))
+    return convert()
   } catch (error) {
     throw error instanceof RecordJsonError ? new TypeError(`${place}: ${error.message}`) : error
   }
 }
 
 const checkedRecord = (record: unknown, place: string): PlacedRecord =>
-  inPlace(place, (warn) => ({ ...fromRecordJson(recordAsJson(record, warn), warn), place }))
+  inPlace(place, () => ({ ...fromRecordJson(recordAsJson(record)), place }))
 
 /** Validates records, and returns them as the JSON from which another process makes the same bytes. */
 export const recordsToSend = (records: unknown, source: string): unknown[] =>
   listOfRecords(records, source).map((record, index) =>
-    inPlace(`${source}, record ${index + 1}`, (warn) => {
-      const json = recordAsJson(record, warn)
+    inPlace(`${source}, record ${index + 1}`, () => {
+      const json = recordAsJson(record)
       fromRecordJson(json)
       return json
     }),
@@ -87,40 +86,40 @@ export const recordsToSend = (records: unknown, source: string): unknown[] =>
  * Converts a record to its JSON form, in which keys, values and headers are strings. A plain string or byte array is
  * taken as the record's value, so `'a'` becomes `{ value: 'a' }`.
  */
-function recordAsJson(record: unknown, warn: Warn): unknown {
-  if (typeof record === 'string' || ArrayBuffer.isView(record)) return encoded('value', record, warn)
+function recordAsJson(record: unknown): unknown {
+  if (typeof record === 'string' || ArrayBuffer.isView(record)) return encoded('value', record)
   if (!isObject(record)) return record
   refuseOpaque(record, 'record')
-  const { bytes: _, ...fields } = withOriginals(record, warn)
+  const { bytes: _, ...fields } = withOriginals(record)
   const { headers, timestamp } = fields
   refuseOpaque(headers, 'headers')
   if (types.isDate(timestamp)) fields.timestamp = timestamp.getTime()
   for (const name of PARTS) {
     const data = fields[name]
     if (!types.isAnyArrayBuffer(data) && !ArrayBuffer.isView(data)) refuseOpaque(data, name)
-    if (!(name === 'key' ? fields.keyEncoding : fields.valueEncoding)) Object.assign(fields, encoded(name, data, warn))
+    if (!(name === 'key' ? fields.keyEncoding : fields.valueEncoding)) Object.assign(fields, encoded(name, data))
   }
-  fields.headers = headersAsJson(headers, warn)
+  fields.headers = headersAsJson(headers)
   return fields
 }
 
-function headersAsJson(headers: unknown, warn: Warn): unknown {
+function headersAsJson(headers: unknown): unknown {
   const listed = isObject(headers)
     ? Object.entries(headers).flatMap(([name, values]) => [values].flat().map((one) => ({ key: name, value: one })))
     : headers
   if (!Array.isArray(listed)) return listed
   return listed.map((header, index) => {
     if (!isObject(header) || header.valueEncoding) return header
-    const { value, valueEncoding } = encoded('value', header.value, warn, `headers[${index}].value`)
+    const { value, valueEncoding } = encoded('value', header.value, `headers[${index}].value`)
     return { ...header, value, ...(valueEncoding === 'base64' && { valueEncoding }) }
   })
 }
 
-function encoded(name: string, data: unknown, warn: Warn, field = name): Record<string, unknown> {
+function encoded(name: string, data: unknown, field = name): Record<string, unknown> {
   if (data === undefined || data === null || typeof data === 'string') return { [name]: data }
   const view = types.isAnyArrayBuffer(data) ? new Uint8Array(data) : data
   if (!ArrayBuffer.isView(view))
-    return { [name]: data instanceof JsonText ? data.text : jsonText(data, field, warn), [`${name}Encoding`]: 'json' }
+    return { [name]: data instanceof JsonText ? data.text : jsonText(data, field), [`${name}Encoding`]: 'json' }
   const bytes = Buffer.from(view.buffer, view.byteOffset, view.byteLength)
   return { [name]: bytes.toString('base64'), [`${name}Encoding`]: 'base64' }
 }

@@ -29,3 +29,28 @@ export function binaryText(bytes: Buffer): string | undefined {
  */
 export const isPlainInteger = (bytes: Buffer, part: RecordPart): boolean =>
   bytes.length === 4 || (bytes.length === 8 && (part === 'key' || bytes.readInt32BE(1) === 0))
+
+/** Whether the bytes before a payload may be something else than a schema id: a part of a Long, or of any binary key. */
+export const mayFitByChance = (bytes: Buffer, payload: Buffer, part: RecordPart): boolean =>
+  payload.length < bytes.length && (part === 'key' || bytes.length === 8)
+
+/**
+ * Decides on bytes for which `mayFitByChance` holds, by the subjects of the schema that they seem to name. Returns the
+ * reason not to trust the schema, if there is one.
+ */
+export function doubtOf(
+  subjects: readonly string[],
+  topic: string,
+  part: RecordPart,
+  bytes: Buffer,
+): string | undefined {
+  const isPlausible = (subject: string): boolean => {
+    const name = subject.replace(/^:\.[^:]*:/, '')
+    if (bytes.length !== 8) return !name.endsWith('-value')
+    if (/-(?:key|value)$/.test(name)) return name === `${topic}-${part}`
+    // A subject that is named after its record may serve any topic, but far more keys of this size are a Long.
+    return part === 'value' || name.startsWith(`${topic}-`)
+  }
+  if (subjects.length === 0 || subjects.some(isPlausible)) return undefined
+  return `it fits a schema of ${subjects[0]}, but perhaps by chance; if it has that schema, state that subject`
+}

@@ -9,8 +9,6 @@ export class RecordJsonError extends ExpectedError {
   override name = 'RecordJsonError'
 }
 
-export type Warn = (problem: string) => void
-
 /** From here on JavaScript prints a number with an exponent, and no 64-bit integer can be meant. */
 const LEAST_EXPONENTIAL = 1e21
 
@@ -19,10 +17,9 @@ export const shown = (json: unknown): string => String(JSON.stringify(json)).rep
 /**
  * Returns the JSON text of a key, a value or a header. A bigint is written as its digits, and a Uint8Array as a Buffer is.
  *
- * @param warn gets each field that is written as `{}` although it has content
  * @param original what the data was read from. A number that is unchanged gets its spelling back.
  */
-export function jsonText(json: unknown, field: string, warn?: Warn, original?: Json): string {
+export function jsonText(json: unknown, field: string, original?: Json): string {
   // Booleans and integers take a fast path. A record may have 100,000 headers with such values, and JSON.stringify with
   // a replacer is slow.
   if (typeof json === 'boolean' || Number.isSafeInteger(json)) return String(json)
@@ -33,8 +30,8 @@ export function jsonText(json: unknown, field: string, warn?: Warn, original?: J
     if (typeof value === 'number') return checkedNumber(value, before, field)
     if (isNumber(before) && typeof value === 'string' && value === forJavaScript(before)) return new Digits(before)
     if (types.isUint8Array(value)) return Buffer.from(value).toJSON()
-    const loss = warn && lossOf(value)
-    if (loss) warn(`${name === '' ? '' : `the field ${shown(name)} of `}"${field}" has ${loss}`)
+    const loss = lossOf(value)
+    if (loss) throw new RecordJsonError(`${name === '' ? '' : `the field ${shown(name)} of `}"${field}" has ${loss}`)
     return value
   }
   try {

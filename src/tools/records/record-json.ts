@@ -6,7 +6,7 @@ import { isObject, JsonText } from '../../base/json/value.ts'
 import { nearestName } from '../../base/nearest-name.ts'
 import type { RecordPart } from '../../registry/records/framing.ts'
 import type { Partitioner, PlainFormat } from './format-types.ts'
-import { jsonText, RecordJsonError, refuseOpaque, shown, type Warn } from './json-text.ts'
+import { jsonText, RecordJsonError, refuseOpaque, shown } from './json-text.ts'
 import { PARTS, PLAIN_FORMATS } from './stated-formats.ts'
 
 // This file converts records to and from JSON without losing any bytes. The format is used by `consume --json`,
@@ -143,10 +143,8 @@ const ISO_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?:Z|([+-
  * which only `value` is required. A key or value that is not a string is stored as its JSON text. `headers` may be an
  * object, `timestamp` may be an ISO 8601 time, and `offset` marks an export. If a field is invalid, throws a RecordJsonError
  * that names the field but does not identify the record.
- *
- * @param warn gets each field of a key or value, and each header, that is written as `{}` although it has content
  */
-export function fromRecordJson(json: unknown, warn?: Warn): NewRecord {
+export function fromRecordJson(json: unknown): NewRecord {
   if (!isObject(json)) throw new RecordJsonError('a record is an object such as {"key":"a","value":"b"}')
   if (isPlainDocument(json))
     throw new RecordJsonError('this is not a record; put the document under "value", as in {"value":{"id":1}}')
@@ -156,14 +154,14 @@ export function fromRecordJson(json: unknown, warn?: Warn): NewRecord {
   if (topic !== null && typeof topic !== 'string') throw new RecordJsonError('"topic" must be a string')
   if (partition !== null && !isWhole(partition, 0, MAX_INT32))
     throw new RecordJsonError(`"partition" must be a whole number from 0, got ${shown(partition)}`)
-  const [key, value] = [partOf(json, 'key', warn), partOf(json, 'value', warn)]
+  const [key, value] = [partOf(json, 'key'), partOf(json, 'value')]
   return {
     topic: topic ?? undefined,
     partition: partition ?? undefined,
     timestamp: timestampOf(json.timestamp ?? undefined),
     key: key.bytes,
     value: value.bytes,
-    headers: headersOf(json.headers ?? [], warn),
+    headers: headersOf(json.headers ?? []),
     ...(json.partitioner !== undefined && { partitioner: partitionerOf(json.partitioner) }),
     ...((key.given || value.given) && { given: { key: key.given, value: value.given } }),
   }
@@ -180,7 +178,7 @@ function isPlainDocument(json: Fields): boolean {
 }
 
 /** Returns the bytes of a key or value that no format encodes, and how a format must take them. */
-function partOf(json: Fields, part: RecordPart, warn?: Warn): { bytes: Buffer | null; given: Given | undefined } {
+function partOf(json: Fields, part: RecordPart): { bytes: Buffer | null; given: Given | undefined } {
   const [data, mark] = [json[part] ?? null, (part === 'key' ? json.keyEncoding : json.valueEncoding) ?? undefined]
   refuseOpaque(data, part)
   const encoding = encodingOf(json, part)
@@ -194,7 +192,7 @@ function partOf(json: Fields, part: RecordPart, warn?: Warn): { bytes: Buffer | 
   if (data === null) return { bytes: null, given: undefined }
   if (mark === 'json' && typeof data !== 'string')
     throw new RecordJsonError(`"${part}" must be a string with JSON, as "${part}Encoding" says`)
-  const { bytes, form } = textAndForm(mark === 'json' ? new JsonText(data as string) : data, part, isTyped, warn)
+  const { bytes, form } = textAndForm(mark === 'json' ? new JsonText(data as string) : data, part, isTyped)
   const base64s = base64sOf(json, part)
   if (encoding || original || isTyped || base64s)
     return { bytes, given: { form, ...encoding, isTyped, original, ...(base64s && { base64s }) } }
@@ -209,18 +207,13 @@ function base64sOf(json: Fields, part: RecordPart): ReadonlySet<unknown> | undef
 }
 
 /** A string that is no finished JSON stays text as a key, and is quoted as a value. */
-function textAndForm(
-  data: unknown,
-  part: RecordPart,
-  isTyped: boolean,
-  warn?: Warn,
-): Pick<Given, 'form'> & { bytes: Buffer } {
+function textAndForm(data: unknown, part: RecordPart, isTyped: boolean): Pick<Given, 'form'> & { bytes: Buffer } {
   const as = (form: Given['form'], text: string) => ({ form, bytes: Buffer.from(unicode(text, part)) })
   if (typeof data === 'string') {
     if (!isTyped) return as('text', data)
     return part === 'key' ? as('string', data) : as('json', JSON.stringify(data))
   }
-  if (!(data instanceof JsonText)) return as('json', jsonText(data, part, warn))
+  if (!(data instanceof JsonText)) return as('json', jsonText(data, part))
   if (part === 'value' || !data.text.startsWith('"')) return as('json', data.text)
   const fail = (problem: string) => new RecordJsonError(`"key" ${problem}`)
   return as('string', parseExactJson(data.text, { maxDepth: 0, fail }) as string)
@@ -289,12 +282,12 @@ function timestampOf(json: unknown): number | undefined {
   )
 }
 
-function bytesOf(json: unknown, encoding: unknown, field: string, warn?: Warn): Buffer | null {
+function bytesOf(json: unknown, encoding: unknown, field: string): Buffer | null {
   if (encoding !== undefined && encoding !== null && encoding !== 'base64')
     throw new RecordJsonError(`"${field}Encoding" must be "base64" or left out, got ${shown(encoding)}`)
   if (json === undefined || json === null) return null
   if (typeof json === 'string' && !encoding) return Buffer.from(unicode(json, field))
-  if (!encoding) return Buffer.from(json instanceof JsonText ? json.text : jsonText(json, field, warn))
+  if (!encoding) return Buffer.from(json instanceof JsonText ? json.text : jsonText(json, field))
   const bytes = fromBase64(json)
   if (bytes !== undefined) return bytes
   throw new RecordJsonError(`"${field}" is not base64, as "${field}Encoding" says`)
@@ -315,12 +308,10 @@ function unicode(text: string, field: string): string {
   throw new RecordJsonError(`"${field}" has half of a surrogate pair, which UTF-8 cannot hold${hint}`)
 }
 
-function headersOf(json: unknown, warn?: Warn): RecordHeader[] {
+function headersOf(json: unknown): RecordHeader[] {
   if (isObject(json))
     return Object.entries(json).flatMap(([key, values]) =>
-      [values]
-        .flat()
-        .map((value) => ({ key: unicode(key, 'headers'), value: bytesOf(value, null, `headers.${key}`, warn) })),
+      [values].flat().map((value) => ({ key: unicode(key, 'headers'), value: bytesOf(value, null, `headers.${key}`) })),
     )
   if (!Array.isArray(json)) throw new RecordJsonError('"headers" must be {"a":"b"} or [{"key":"a","value":"b"}]')
   return json.map((header: unknown, index) => {
@@ -330,7 +321,7 @@ function headersOf(json: unknown, warn?: Warn): RecordHeader[] {
     checkFields(header, HEADER_FIELDS, `${field}.`)
     return {
       key: unicode(header.key, `${field}.key`),
-      value: bytesOf(header.value, header.valueEncoding, `${field}.value`, warn),
+      value: bytesOf(header.value, header.valueEncoding, `${field}.value`),
     }
   })
 }

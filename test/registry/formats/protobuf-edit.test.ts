@@ -162,20 +162,23 @@ t.test('an edited item of a list leaves its defaults unset, and set, as they wer
   const schema = protobuf(`syntax = "proto2"; message Trip { optional string route = 1; optional Trip next = 3;
     repeated Trip stops = 4; optional int32 seats = 5 [default = 7];
     repeated group Leg = 6 { optional int32 km = 1; optional bool paid = 2 [default = true]; } }`)
-  const tripOf = (route: string, km: number, ...more: Json[]) =>
-    schema.encode({ stops: [{}, { route, next: {} }, { route, seats: 7 }, ...more], leg: [{ km }] }, { bare })
+  const tripOf = (route: string, km: number) =>
+    schema.encode({ stops: [{}, { route, next: {} }, { route, seats: 7 }], leg: [{ km }] }, { bare })
   const { bytes } = edit(schema, tripOf('a', 1), (json) => {
     json.stops[1].route = json.stops[2].route = 'b'
-    json.stops.push({ seats: 7 })
     json.leg[0].km = 2
   })
-  t.same(bytes, tripOf('b', 2, { seats: 7 }))
+  t.same(bytes, tripOf('b', 2))
   const stopsOf = (...stops: Json[]) => schema.encode({ stops }, { bare })
-  const shortened = edit(schema, stopsOf({ route: 'a' }, { route: 'b', seats: 7 }), (json) => {
+  const shorten = (json: Data) => {
     json.stops.shift()
     json.stops[0].route = 'c'
-  })
-  t.same(shortened.bytes, stopsOf({ route: 'c', seats: 7 }), 'it is not taken for an item that was deleted')
+  }
+  const [unset, set] = [{ route: 'a' }, { route: 'b', seats: 7 }]
+  t.same(edit(schema, stopsOf(set, set), shorten).bytes, stopsOf({ route: 'c', seats: 7 }))
+  t.throws(() => edit(schema, stopsOf(unset, set), shorten), /in separate steps/, 'it may be either item')
+  const withUnknown = Buffer.from('2203a00101', 'hex')
+  t.same(edit(schema, withUnknown, (json) => (json.stops[0].route = 'a')).bytes, stopsOf(unset))
 })
 
 t.test('a member of a oneof that an edit sets replaces a member that the schema lacks', async (t) => {

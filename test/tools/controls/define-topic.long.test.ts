@@ -41,6 +41,26 @@ for (const where of ['in this process', 'through connect']) {
     return { broker, stored, controls: where === 'through connect' ? connect(broker.controlsUrl) : broker }
   }
 
+  t.test(`a key with quotes is not read as the key without them, ${where}`, async (t) => {
+    const { broker, controls } = await open(t, { topics: ['ids', 'numbers'] })
+    const read = (name: string, fits: (key: unknown) => boolean) =>
+      controls.topic(defineTopic(name, { key: schemaOf((key) => (fits(key) ? key : undefined)) })).messages()
+    await broker.produce(
+      'ids',
+      ['o-1', '"o-1"'].map((key) => ({ key, value: '1' })),
+    )
+    await t.rejects(
+      read('ids', (key) => key === 'o-1'),
+      /key at offset 1 of ids-0 does not fit/,
+    )
+    t.same(
+      (await read('ids', (key) => typeof key === 'string')).map(({ key }) => key),
+      ['o-1', '"o-1"'],
+    )
+    await broker.produce('numbers', [{ key: '17', value: '1' }])
+    t.match(await read('numbers', (key) => typeof key === 'number'), [{ key: 17 }])
+  })
+
   for (const topic of [orders, 'orders:6'])
     t.test(
       `a definition is followed by a broker that ${topic === orders ? 'has' : 'lacks'} it, ${where}`,

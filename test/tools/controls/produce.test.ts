@@ -120,26 +120,18 @@ t.test('concurrent produce() calls append their records in call order, even if o
   await failing
 })
 
-t.test('a field whose content JSON drops is written, with one warning that names it', async (t) => {
+t.test('a field whose content JSON drops is refused, unless it has a JSON form of its own', async (t) => {
   const { broker } = await start(t, { orders: 1 })
-  const warnings = t.capture(process, 'emitWarning')
-  const value = { id: 1, error: new Error('boom'), order: { lines: Promise.resolve() } }
-  const record = { key: [new Set([1])], value, headers: { a: new Error('b') } } as never
-  await broker.produce('orders', [record, record])
-  const written = { key: '[{}]', value: '{"id":1,"error":{},"order":{"lines":{}}}' }
-  t.same(
-    (await broker.messages('orders')).map(({ key, value }) => ({ key: `${key}`, value: `${value}` })),
-    [written, written],
-  )
-  t.match(
-    warnings.args().map(([text]) => text),
-    [
-      'produce, record 1: the field "0" of "key" has a Set',
-      'the field "error" of "value" has an Error, of which JSON keeps nothing',
-      'the field "lines" of "value" has a promise',
-      '"headers[0].value" has an Error',
-    ],
-  )
+  for (const [record, message] of [
+    [{ key: [new Set([1])], value: 'a' }, /^produce, record 1: the field "0" of "key" has a Set/],
+    [{ value: { tags: new Map([['a', 1]]) } }, /the field "tags" of "value" has a Map, of which JSON keeps nothing/],
+    [{ value: { order: { lines: Promise.resolve() } } }, /the field "lines" of "value" has a promise: await it first/],
+    [{ value: 'a', headers: { a: new Error('b') } }, /"headers\[0\].value" has an Error/],
+  ] as const)
+    await t.rejects(broker.produce('orders', [record as never]), { message })
+  const tags = Object.assign(new Map([['a', 1]]), { toJSON: () => ({ a: 1 }) })
+  await broker.produce('orders', [{ value: { tags, empty: {}, url: new URL('a:b') } }])
+  t.match(await broker.messages('orders'), [{ value: '{"tags":{"a":1},"empty":{},"url":"a:b"}' }])
 })
 
 t.test('a key, a value or headers of which JSON would keep nothing are refused', async (t) => {

@@ -66,7 +66,7 @@ for (const where of ['in this process', 'through connect']) {
         Int16Array.of(1),
       ])
         for (const record of [{ value: { data } }, { key: { data }, value: null }])
-          await t.rejects(controls.produce(topic, [record]), /cannot be encoded/)
+          await t.rejects(controls.produce(topic, [record]), /cannot be encoded|the field "data" of/)
     const expected = { proto: '0a0201ff', avro: '0401ff', msgpack: '81a464617461c40201ff' }
     for (const [topic, hex] of Object.entries(expected))
       for (const data of [Buffer.of(1, 255), Uint8Array.of(1, 255)]) {
@@ -191,7 +191,7 @@ for (const where of ['in this process', 'through connect']) {
     t.match(warnings(), /drops data of its original that is not shown: the types of the keys and numbers/)
   })
 
-  t.test(`an edit of a list of proto2 says when an unset field may become set, ${where}`, async (t) => {
+  t.test(`an edit of a list of proto2 leaves an unset field unset, or is refused, ${where}`, async (t) => {
     const proto =
       'message A { repeated B items = 1; } message B { optional int32 id = 1; optional int32 size = 2 [default = 7]; }'
     const file = join(t.testdir({ 'a.proto': `syntax = "proto2"; ${proto}` }), 'a.proto')
@@ -202,11 +202,17 @@ for (const where of ['in this process', 'through connect']) {
     for (const [items, hex] of [
       [[second], '0a020802'],
       [[first, { ...second, id: 3 }], '0a0208010a020803'],
+      [[{ ...second, id: 3 }], '0a020803'],
+      [[first, { id: 9 }, { ...second, id: 3 }], '0a0208010a0208090a020803'],
+      [[first, { ...second, id: 3 }, { id: 9, size: 8 }], '0a0208010a0208030a0408091008'],
     ] as const) {
       await controls.topic('a').produce([{ ...read!, value: { items } }])
       t.same([hexOf((await last('a')).bytes.value), warnings()], [hex, ''])
     }
-    await controls.topic('a').produce([{ ...read!, value: { items: [{ ...second, id: 3 }] } }])
-    t.match(warnings(), /which fields are unset in an edited item of A.items/)
+    const items = [first, { id: 9, size: 7 }, { ...second, id: 3 }]
+    await t.rejects(
+      controls.topic('a').produce([{ ...read!, value: { items } }]),
+      /edited item of A.items may be a new one/,
+    )
   })
 }

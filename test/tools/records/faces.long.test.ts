@@ -217,8 +217,11 @@ for (const where of ['in this process', 'through connect']) {
     const [avro] = await controls.topic('avro').messages()
     t.equal(avro!.key, '17')
     await t.rejects(controls.topic('avro').produce([{ ...avro!, value: { bad: 1 } }]), /has no field "bad"/)
-    await controls.produce('avro', [{ ...avro, value: { bad: 1 } } as never])
-    t.equal((await last('avro')).value, '{"bad":1}')
+    await t.rejects(controls.produce('avro', [{ ...avro, value: { bad: 1 } } as never]), /has no field "bad"/)
+    await controls.produce('other', [{ ...avro, value: { summary: 1 } } as never])
+    t.equal((await last('other')).value, '{"summary":1}', 'a topic without a subject takes JSON')
+    await controls.produce('avro', [{ ...avro, value: '{"bad":1}' } as never])
+    t.equal((await last('avro')).value, '{"bad":1}', 'a poison pill is text')
     await t.resolves(controls.produce('long', [{ value: Array(100_001).fill(1) }]))
   })
 

@@ -5,7 +5,7 @@ import type { ReflectMessage } from '@bufbuild/protobuf/reflect'
 import { shortestFloat } from '../../../base/json/numbers.ts'
 import { timeText } from '../avro/times.ts'
 import { isObject, type Json, type JsonObject, shortened } from '../json.ts'
-import { ValueError } from '../schema.ts'
+import { AmbiguousEditError, ValueError } from '../schema.ts'
 import { hasDefault, SCALAR_NAMES } from './descriptors.ts'
 import { ANY } from './hidden.ts'
 import { withFieldNumbers } from './json-numbers.ts'
@@ -51,6 +51,7 @@ export function asValueError<T>(convert: () => T): T {
   try {
     return convert()
   } catch (cause) {
+    if (cause instanceof AmbiguousEditError) throw cause
     throw new ValueError(shortened((cause as Error).message, 300), { cause })
   }
 }

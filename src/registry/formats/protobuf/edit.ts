@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { DescMessage, DescOneof, FileRegistry, Registry } from '@bufbuild/protobuf'
 import { isList, isObject, type Json, own } from '../json.ts'
+import { AmbiguousEditError } from '../schema.ts'
 import { decodeMessage, OWN_JSON_FORM } from './decode.ts'
 import { hasDefault, SCALAR_NAMES } from './descriptors.ts'
 import { ANY, type Field, fieldOf, hiddenIn, lastBody, type Occurrence, occurrencesIn, packedType } from './hidden.ts'
@@ -69,14 +70,28 @@ function keyOf(scalar: string, entry: Occurrence): string {
   return String(new (pb().BinaryReader)(body ?? Buffer.alloc(8))[scalar as 'int32']())
 }
 
-/** Whether the JSON of a message shows a default of proto2 that its bytes lack. */
-const hasUnsetDefault = (type: DescMessage, fields: readonly Occurrence[]): boolean =>
-  type.fields.some((field) => {
-    const own = fields.filter(({ number }) => number === field.number)
-    if (own.length === 0) return hasDefault(field)
-    const inner = field.fieldKind === 'map' ? undefined : field.message
-    return inner !== undefined && own.some(({ body }) => hasUnsetDefault(inner, occurrencesIn(body)))
-  })
+/** Names the defaults of proto2 that the JSON of a message shows, but its bytes lack. */
+const unsetDefaults = (type: DescMessage, fields: readonly Occurrence[]): string =>
+  type.fields
+    .map((field) => {
+      const own = fields.filter(({ number }) => number === field.number)
+      if (own.length === 0) return hasDefault(field) ? `${field.number} ` : ''
+      const inner = own.map(({ body }) => {
+        if (field.message === undefined) return ''
+        const value = field.fieldKind === 'map' ? lastBody(occurrencesIn(body), 2) : body
+        return value ? unsetDefaults(field.message, occurrencesIn(value)) : ''
+      })
+      return inner.some(Boolean) ? `${field.number}(${inner}) ` : ''
+    })
+    .join('')
+
+/** Each kind is tried with each edited item. */
+const MAX_KINDS = 16
+
+const ambiguous = (path: string, reason: string) =>
+  new AmbiguousEditError(
+    `it is unclear which fields with a default are unset, since an edited item of ${path} ${reason}`,
+  )
 
 class Join {
   dropped: string | undefined
@@ -151,21 +166,50 @@ class Join {
     const kept = now.map((look, at) => before.fields[old[at] === look ? at : (unused.get(look)?.pop() ?? -1)])
     // If one of several equal items is gone, it may have been any of them.
     drop(before.fields.filter((_, at) => unused.get(old[at])?.length))
-    // The other items are paired in their order, so that a default that was only shown stays unset. Hidden data does not
-    // follow such a guess.
-    const gone = [...unused.values()].flat().sort((one, other) => other - one)
-    // If items were also deleted, nothing tells which of the old ones an edited item was.
-    const changed = kept.filter((item) => item === undefined).length
-    const isUnsure = changed > 0 && gone.length !== changed
-    if (isUnsure && gone.some((at) => hasUnsetDefault(type, itemOf(before, at).fields)))
-      this.dropped ??= `which fields are unset in an edited item of ${path}, whose length changes too`
-    if (gone.length > changed) gone.length = 0
-    return after.fields.map((item, at) => {
-      const from = kept[at] ? undefined : gone.pop()
-      if (from === undefined) return (kept[at] ?? item).whole
-      const was = itemOf(before, from)
-      if (hiddenIn(type, was.fields, this.#registry, '') !== undefined) return item.whole
-      return wrapped(item, this.message(type, was, itemOf(after, at), ''))
+    const gone = [...unused.values()]
+      .flat()
+      .sort((one, other) => one - other)
+      .map((at) => itemOf(before, at))
+    const changed = [...kept.keys()].filter((at) => kept[at] === undefined)
+    // The other items are paired in their order, so that a default that was only shown stays unset.
+    const edited =
+      gone.length === changed.length
+        ? changed.map((at, place) => this.#item(type, gone[place]!, after, at, path))
+        : this.#unpaired(type, gone, after, changed, path)
+    edited.reverse()
+    return kept.map((item, at) => item?.whole ?? wrapped(after.fields[at]!, edited.pop()!))
+  }
+
+  /** Returns the body of an edited item. Hidden data does not follow the guess that it was the item `was`. */
+  #item(type: DescMessage, was: Side, after: Side, at: number, path: string): Buffer {
+    const { body } = after.fields[at]!
+    const hides = (fields: readonly Occurrence[]) => hiddenIn(type, fields, this.#registry, '') !== undefined
+    if (!hides(was.fields)) return this.message(type, was, itemOf(after, at), path)
+    const known = was.fields.filter(({ number }) => fieldOf(type, number, this.#registry) !== undefined)
+    const joined = new Join(this.#registry).message(type, { ...was, fields: known }, itemOf(after, at), path)
+    if (unsetDefaults(type, occurrencesIn(joined)) === unsetDefaults(type, occurrencesIn(body))) return body
+    if (hides(occurrencesIn(joined))) throw ambiguous(path, 'has data that is not shown; leave them out of that item')
+    return joined
+  }
+
+  /**
+   * Returns the bodies of the changed items of a list whose length changes too. Nothing tells which old item each was,
+   * so each must come out the same with all of them.
+   */
+  #unpaired(type: DescMessage, gone: readonly Side[], after: Side, changed: readonly number[], path: string): Buffer[] {
+    const unsetIn = (body: Buffer) => unsetDefaults(type, occurrencesIn(body))
+    const kinds = new Map(gone.map((was) => [unsetDefaults(type, was.fields), was]))
+    const hasUnset = [...kinds.keys()].some(Boolean)
+    let heirs = 0
+    return changed.map((at) => {
+      const { body } = after.fields[at]!
+      if (!hasUnset) return body
+      const results =
+        kinds.size > MAX_KINDS ? [] : [...kinds.values()].map((was) => this.#item(type, was, after, at, path))
+      const outcomes = new Set(results.map(unsetIn))
+      if (outcomes.size === 1 && outcomes.has(unsetIn(body))) return body
+      if (outcomes.size === 1 && ++heirs <= gone.length) return results[0]!
+      throw ambiguous(path, 'may be a new one; edit items and change the length of the list in separate steps')
     })
   }
 

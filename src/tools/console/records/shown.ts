@@ -86,7 +86,7 @@ async function read(source: Source, which: RecordPart, part: KeptPart | null): P
     return needsDecoding ? failed(problem) : { data, content: { bytes, problem } }
   }
   try {
-    const reading = format === 'bytes' ? undefined : await serdes.decode(format, which, bytes, headers)
+    const reading = format === 'bytes' ? undefined : await serdes.decode(topic, which, bytes, headers)
     if (reading !== undefined && !isAsStored(format)) return await decoded(source, reading, bytes, data)
     const payload = view === VIEWS.line && format !== 'text' && format !== 'bytes' ? connectPayloadOf(bytes) : undefined
     const plainer =

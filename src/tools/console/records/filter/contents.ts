@@ -3,13 +3,13 @@ import { headersOf, type LazyRecord } from '../../../../../protocol/records/lazy
 import type { RecordHeader } from '../../../../../protocol/records/record.ts'
 import type { Clock } from '../../../../base/time.ts'
 import { ValueError } from '../../../../registry/formats/schema.ts'
+import { hasSchemaId } from '../../../../registry/records/batch-ids.ts'
 import { type RecordPart, type SchemaName, unframe } from '../../../../registry/records/framing.ts'
-import { isPlainInteger } from '../../../records/guesses.ts'
+import { doubtOf, isPlainInteger, mayFitByChance } from '../../../records/guesses.ts'
 import type { Serdes } from '../../../records/serdes.ts'
 import { isSubject, type StatedFormat } from '../../../records/stated-formats.ts'
 import { type Content, contentsBy, contentsBySchema, isAsStored, MAX_DECODED_BYTES, TOO_LARGE } from '../content.ts'
 import { MAX_HEADERS } from '../kept.ts'
-import { hasSchemaId } from './schema-ids.ts'
 
 /**
  * A search request ends after it has decoded for this many milliseconds. With a costly schema, even a few bytes can take
@@ -54,6 +54,7 @@ export class Contents {
   #loadedSchemas = 0
   /** Maps each schema id or GUID to its decoder, or to the reason why the schema cannot be used. */
   readonly #decoders = new Map<number | string, Decoder | string>()
+  readonly #subjects = new Map<number | string, readonly string[]>()
   readonly #lookups = new Map<number | string, Promise<unknown>>()
 
   readonly #onSchemaId: ((topic: string) => void) | undefined
@@ -88,7 +89,7 @@ export class Contents {
       return { mayDecode: true, read: (record) => this.#byFormat(record[part], format, decoder) }
     }
     if (format !== undefined || (this.#serdes.lookup && hasSchemaId(records, part, false)))
-      return { mayDecode: true, read: (record) => this.#bySchemaId(record, part, format) }
+      return { mayDecode: true, read: (record) => this.#bySchemaId(record, topic, part, format) }
     if (!this.#serdes.lookup && this.#onSchemaId && hasSchemaId(records, part, true)) this.#onSchemaId(topic)
     return asStored
   }
@@ -105,7 +106,7 @@ export class Contents {
     }
   }
 
-  *#bySchemaId(record: LazyRecord, part: RecordPart, format: StatedFormat | undefined): Steps<Content> {
+  *#bySchemaId(record: LazyRecord, topic: string, part: RecordPart, format: StatedFormat | undefined): Steps<Content> {
     const bytes = record[part]
     if (bytes === null) return { bytes }
     try {
@@ -117,7 +118,12 @@ export class Contents {
       const id = 'id' in name ? name.id : name.guid
       if (!this.#decoders.has(id)) yield this.#lookUp(id, name)
       const decoder = this.#decoders.get(id)!
-      return typeof decoder === 'string' ? failed(bytes, part, format, decoder) : decoder(bytes, payload)
+      if (typeof decoder === 'string') return failed(bytes, part, format, decoder)
+      const content = decoder(bytes, payload)
+      if (format !== undefined || !mayFitByChance(bytes, payload, part)) return content
+      if (!this.#subjects.has(id)) yield this.#serdes.subjectsOf(name).then((all) => this.#subjects.set(id, all))
+      const doubt = doubtOf(this.#subjects.get(id)!, topic, part, bytes)
+      return doubt === undefined ? content : failed(bytes, part, format, doubt)
     } catch (error) {
       if (error instanceof ValueError) return failed(bytes, part, format, error.message)
       throw error
