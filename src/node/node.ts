@@ -494,6 +494,7 @@ export class Node {
       listener: this.#listeners!.interBroker,
       connector: this.#connectors!.toBrokers,
       components: () => this.#components,
+      dirs: this.#logs!.dirs,
       maxBytes: () => maxSchemasBytesOf(this.#setup, this.memory),
       serves: () => this.#servesClients,
     })

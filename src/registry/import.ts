@@ -4,6 +4,7 @@
 import { type Content, fingerprintOf } from './content.ts'
 import { notPermitted } from './errors.ts'
 import type { IndexCounting } from './formats/schema.ts'
+import type { GivenIds } from './given-ids.ts'
 import { contextOf, memoryOfVersion, type RegistryState, type Settings } from './state.ts'
 import type { Store } from './store.ts'
 import {
@@ -85,9 +86,9 @@ function* inWrites<Item>(items: readonly Item[], charactersOf: (item: Item) => n
  * number is already used by another schema.
  */
 async function importVersions(store: Store, versions: readonly ImportedVersion[]): Promise<void> {
-  await store.read((state) => void missingOf(state, versions))
+  await store.read((state) => void missingOf(state, store.ids, versions))
   for (const part of inWrites(versions, ({ schema }) => schema.length)) {
-    await store.write((state) => ({ records: missingOf(state, part).map(recordOf), result: undefined }))
+    await store.write((state, ids) => ({ records: missingOf(state, ids, part).map(recordOf), result: undefined }))
   }
 }
 
@@ -95,7 +96,7 @@ async function importVersions(store: Store, versions: readonly ImportedVersion[]
  * Returns the versions that the registry does not have yet. Throws if an id or version number is already used by
  * another schema, or if the registry would exceed its size limit.
  */
-function missingOf(state: RegistryState, versions: readonly ImportedVersion[]): ImportedVersion[] {
+function missingOf(state: RegistryState, ids: GivenIds, versions: readonly ImportedVersion[]): ImportedVersion[] {
   const missing = versions.filter((imported) => {
     const { subject, version, id } = imported
     const owner = state.byId(id, subject)
@@ -103,6 +104,7 @@ function missingOf(state: RegistryState, versions: readonly ImportedVersion[]): 
       throw notPermitted(
         `The id ${id} belongs to another schema: version ${owner.version} of subject ${owner.subject}.`,
       )
+    if (!owner) ids.checkImport(id, subject, fingerprintOf(imported))
     const taken = state.find(subject, version, true)
     if (taken && taken.id !== id)
       throw notPermitted(`Version ${version} of subject ${subject} exists with the id ${taken.id}.`)

@@ -1,6 +1,7 @@
 import { Candidate, JobResults, type SchemaRequest } from './candidate.ts'
 import { type Content, fingerprintOf } from './content.ts'
 import { CODE, invalidSchema, notPermitted, RegistryError } from './errors.ts'
+import { type GivenIds, meaningOf } from './given-ids.ts'
 import { countingRecords } from './index-counting.ts'
 import type { JobRunner } from './jobs/runner.ts'
 import { checkWritable } from './settings.ts'
@@ -16,7 +17,13 @@ export type Registered = Content & Pick<Version, 'subject' | 'version' | 'id' | 
 /** Adds a version to a subject, unless the subject has the schema already. */
 export function register(jobs: JobRunner, name: string, request: SchemaRequest): Decide<Registered> {
   const results = new JobResults()
-  return async (state) => {
+  return async (state, ids) => {
+    const decision = await decide(state, ids)
+    const { result } = decision
+    return { ...decision, given: { id: result.id, ...meaningOf(state, result.subject, result) } }
+  }
+
+  async function decide(state: RegistryState, ids: GivenIds): Promise<Decision<Registered>> {
     const subject = state.resolve(name)
     const candidate = await Candidate.of(state, jobs, subject, request, results)
     const { id, version } = request
@@ -25,7 +32,7 @@ export function register(jobs: JobRunner, name: string, request: SchemaRequest):
       return { records: countingRecords(state, known, candidate.counting), result: known }
     checkWritable(state, subject)
     state.checkRoom(memoryOfVersion({ subject, ...candidate.content }))
-    if (state.modeOf(subject) === 'IMPORT') return imported(state, subject, candidate, request)
+    if (state.modeOf(subject) === 'IMPORT') return imported(state, ids, subject, candidate, request)
     if (id !== undefined)
       throw notPermitted(`Subject ${subject} is not in import mode, so the registry chooses the id.`)
     candidate.checkCompiles()
@@ -36,7 +43,13 @@ export function register(jobs: JobRunner, name: string, request: SchemaRequest):
     if (version !== undefined && version !== next)
       throw invalidSchema(`the next version of subject ${subject} is ${next}, not ${version}`)
     const same = candidate.sameContent()
-    return added(subject, next, same?.id ?? state.highestId + 1, candidate, same)
+    return added(
+      subject,
+      next,
+      same?.id ?? ids.idFor(state, meaningOf(state, subject, candidate.content)),
+      candidate,
+      same,
+    )
   }
 }
 
@@ -45,6 +58,7 @@ const nextVersion = (state: RegistryState, subject: string): number =>
 
 function imported(
   state: RegistryState,
+  ids: GivenIds,
   subject: string,
   candidate: Candidate,
   { id, version = nextVersion(state, subject) }: SchemaRequest,
@@ -55,6 +69,7 @@ function imported(
   const same = owner && contextOf(owner.subject) === contextOf(subject) ? owner : undefined
   if (same && same.fingerprint !== fingerprint)
     throw notPermitted(`The id ${id} belongs to another schema: version ${same.version} of subject ${same.subject}.`)
+  if (!same) ids.checkImport(id, subject, fingerprint)
   const taken = state.find(subject, version, true)
   if (taken && taken.id !== id) {
     const code = taken.fingerprint === fingerprint ? CODE.ID_MISMATCH : CODE.NOT_PERMITTED

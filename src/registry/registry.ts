@@ -4,6 +4,7 @@ import { TimeSlicer } from '../base/scheduling/time-slicer.ts'
 import type { Guard, RouteTable } from '../http/routes.ts'
 import type { RegistryConfig } from './config.ts'
 import { RegistryError, schemaNotFound } from './errors.ts'
+import type { GivenIds } from './given-ids.ts'
 import { type ImportedRegistry, importRegistry } from './import.ts'
 import { JobRunner } from './jobs/runner.ts'
 import type { JobThread, SchemasTopic } from './ports.ts'
@@ -20,6 +21,7 @@ export interface RegistryOptions {
   readonly config: RegistryConfig
   readonly logger: Logger
   readonly topic: SchemasTopic
+  readonly ids: GivenIds
   readonly thread: JobThread
   /** Rejects HTTP requests that the node is not ready to serve. */
   readonly guard: Guard
@@ -38,11 +40,11 @@ export class Registry {
   readonly #store: Store
   readonly #jobs: JobRunner
 
-  constructor({ system, config, logger, topic, thread, guard, limitBytes }: RegistryOptions) {
+  constructor({ system, config, logger, topic, ids, thread, guard, limitBytes }: RegistryOptions) {
     const slicer = new TimeSlicer(system)
     const defaultLevel = config['odradek.schema.registry.compatibility']
     const maxBytes = limitBytes ?? (() => config['odradek.schema.registry.max.bytes'])
-    const store = new Store(system, { topic, slicer, logger, defaultLevel, maxBytes })
+    const store = new Store(system, { topic, ids, slicer, logger, defaultLevel, maxBytes })
     this.#jobs = new JobRunner(slicer, thread)
     this.#store = store
     this.table = restTable({ store, slicer, jobs: this.#jobs, config, logger, guard })
@@ -53,9 +55,9 @@ export class Registry {
     return this.#store.heldBytes
   }
 
-  /** Reads the `_schemas` topic into memory. Rejects with a RegistryError if that fails. */
-  load(): Promise<void> {
-    return this.#store.read(() => {})
+  /** Reads `_schemas`, and writes the taken ids that it lacks. Rejects with a RegistryError if that fails. */
+  publishIds(): Promise<void> {
+    return this.#store.publishIds()
   }
 
   /**
@@ -85,10 +87,7 @@ export class Registry {
     return importRegistry(this.#store, imported)
   }
 
-  /**
-   * Tells the registry that the `_schemas` topic is about to be deleted on purpose. After that deletion, schema ids
-   * begin again at 1.
-   */
+  /** Tells the registry that the `_schemas` topic is about to be deleted on purpose, which needs no warning. */
   expectDeletion(): void {
     this.#store.expectDeletion()
   }

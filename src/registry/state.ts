@@ -2,6 +2,7 @@ import type { CompatibilityLevel } from './config.ts'
 import type { Content, JsonObject } from './content.ts'
 import { CODE, RegistryError, subjectNotFound } from './errors.ts'
 import { INDEX_COUNTINGS, type IndexCounting, type SchemaReference } from './formats/schema.ts'
+import { IdRanges } from './id-ranges.ts'
 import type { ClientCounting } from './index-counting.ts'
 import { memoryOf } from './memory.ts'
 import type { Mode } from './topic-records.ts'
@@ -133,6 +134,10 @@ export class RegistryState {
    * the same key with a different field order. Compaction compares bytes, so each spelling needs its own tombstone.
    */
   readonly keySpellings = new Map<string, readonly string[]>()
+  /** The ids that no new schema gets: all up to the highest that was ever assigned, and those that records carry. */
+  readonly taken = new IdRanges()
+  /** The ids of permanently deleted versions, until compaction removes their records. */
+  readonly removed = new IdRanges()
   /**
    * The versions of each subject in ascending order, including soft-deleted versions. A subject without versions has no
    * entry.
@@ -143,7 +148,6 @@ export class RegistryState {
   readonly #fingerprints = new Index<string>()
   readonly #referrers = new Index<string>()
   readonly #options: StateOptions
-  #highestId = 0
   #heldBytes = 0
 
   constructor(options: StateOptions) {
@@ -188,13 +192,13 @@ export class RegistryState {
     else all.set(subject, value)
   }
 
-  /** The highest schema id that was ever assigned, even if that schema has since been deleted. */
+  /** All ids up to this one are taken, even if their schemas have since been deleted. */
   get highestId(): number {
-    return this.#highestId
+    return this.taken.firstFree - 1
   }
 
   noteId(id: number): void {
-    this.#highestId = Math.max(this.#highestId, id)
+    this.taken.add(1, id)
   }
 
   put(version: Version): void {
@@ -224,6 +228,7 @@ export class RegistryState {
     const versions = this.#subjects.get(subject) ?? []
     const at = positionOf(versions, number)
     if (versions[at]?.version !== number) return
+    this.removed.add(versions[at].id)
     this.#index('delete', versions.splice(at, 1)[0]!)
     if (versions.length === 0) this.#subjects.delete(subject)
   }

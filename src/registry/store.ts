@@ -5,9 +5,10 @@ import { OrderedTasks } from '../base/scheduling/ordered-tasks.ts'
 import { pause } from '../base/time.ts'
 import { SCHEMAS_TOPIC } from './config.ts'
 import { CODE, RegistryError } from './errors.ts'
+import type { GivenId, GivenIds } from './given-ids.ts'
 import type { RegistryState } from './state.ts'
 import { TopicCopy, type TopicCopyOptions } from './topic-copy.ts'
-import { encodeRecords, type TopicRecord } from './topic-records.ts'
+import { encodeRecords, type TopicRecord, takenIdsRecord } from './topic-records.ts'
 
 /**
  * The timeout for a write to `_schemas`, and for the initial load of that topic. The timeout is long enough for the
@@ -31,9 +32,12 @@ export interface Decision<T> {
   /** The records are written in one batch, so either all of them are stored or none is. */
   readonly records: readonly TopicRecord[]
   readonly result: T
+  /** The schema id that the result tells a client. */
+  readonly given?: GivenId
+  readonly publishesIds?: boolean
 }
 
-export type Decide<T> = (state: RegistryState) => Decision<T> | Promise<Decision<T>>
+export type Decide<T> = (state: RegistryState, ids: GivenIds) => Decision<T> | Promise<Decision<T>>
 
 /** Tracks one change to the registry across the attempts to write it to `_schemas`. */
 interface Write<T> {
@@ -41,14 +45,14 @@ interface Write<T> {
   readonly deadlineMs: number
   /**
    * The attempts to write to `_schemas` that got no response, and so may have succeeded. The key is the batch's offset
-   * and CRC. The value is the result to return if that batch turns up in the topic.
+   * and CRC. The value is the decision to return if that batch turns up in the topic.
    */
-  readonly unanswered: Map<string, T>
+  readonly unanswered: Map<string, Decision<T>>
   /**
    * Set when an append turns out to have succeeded although its response was lost. `Store.write` then returns this
    * result instead of writing the batch again.
    */
-  found?: { readonly result: T }
+  found?: Decision<T> | undefined
   /** The reason why the last attempt to write the change failed. */
   problem: string
 }
@@ -62,6 +66,7 @@ const nameOf = (offset: number, { crc }: BatchView): string => `${offset} ${crc}
  * no schema id is assigned twice.
  */
 export class Store {
+  readonly ids: GivenIds
   readonly #system: Pick<System, 'clock' | 'timers'>
   readonly #topic: TopicCopyOptions['topic']
   readonly #copy: TopicCopy
@@ -70,6 +75,7 @@ export class Store {
   #isClosed = false
 
   constructor(system: Pick<System, 'clock' | 'timers'>, options: TopicCopyOptions) {
+    this.ids = options.ids
     this.#system = system
     this.#topic = options.topic
     this.#copy = new TopicCopy(options)
@@ -114,23 +120,39 @@ export class Store {
    * @throws RegistryError if `decide` refuses the change, or if the records cannot be written
    */
   async write<T>(decide: Decide<T>): Promise<T> {
+    const { given, result } = await this.#commit(decide)
+    if (given !== undefined) this.ids.add({ given: [given] })
+    return result
+  }
+
+  async #commit<T>(decide: Decide<T>): Promise<Decision<T>> {
     const { clock } = this.#system
     let deadlineMs = clock.monotonicMs() + GIVE_UP_MS
     // Compute the change once before joining the write queue, so that `decide` can cache its expensive work. The queue
     // runs one change at a time, so doing that work in the queue would hold up other writes.
     if (this.#copy.isCurrent || (await this.#updateWithin(STALE_AFTER_MS)) === undefined) {
-      const { records, result } = await decide(this.#copy.last.state)
-      if (records.length === 0) return result
+      const decision = await decide(this.#copy.last.state, this.ids)
+      if (decision.records.length === 0) return decision
       deadlineMs = clock.monotonicMs() + GIVE_UP_MS
     }
     const write: Write<T> = { decide, deadlineMs, unanswered: new Map(), problem: 'earlier changes took too long' }
     return this.#changes.run('all', () => this.#write(write))
   }
 
-  /**
-   * Tells the store that `_schemas` is about to be deleted on purpose. After such a deletion, schema ids start again at
-   * 1.
-   */
+  /** Writes the taken ids that `_schemas` lacks, as each change does too. @throws RegistryError */
+  async publishIds(): Promise<void> {
+    // A write that cannot read the topic would hold up the changes of clients.
+    await this.read(() => {})
+    await this.write((state) => ({ records: this.#unpublished(state), result: undefined, publishesIds: true }))
+  }
+
+  #unpublished(state: RegistryState): TopicRecord[] {
+    this.ids.add({ taken: state.taken.ranges })
+    const { taken } = this.ids.stored
+    return taken.every((range) => state.taken.has(...range)) ? [] : [takenIdsRecord(taken)]
+  }
+
+  /** Tells the store that `_schemas` is about to be deleted on purpose, which needs no warning. */
   expectDeletion(): void {
     this.#copy.expectDeletion()
   }
@@ -171,15 +193,15 @@ export class Store {
     })
   }
 
-  async #write<T>(write: Write<T>): Promise<T> {
+  async #write<T>(write: Write<T>): Promise<Decision<T>> {
     this.#copy.onBatch = (batch) => {
       const name = write.unanswered.size > 0 ? nameOf(batch.baseOffset, batch) : ''
-      if (write.unanswered.has(name)) write.found = { result: write.unanswered.get(name)! }
+      if (write.unanswered.has(name)) write.found = write.unanswered.get(name)
     }
     try {
       while (this.#hasTime(write.deadlineMs)) {
         const done = await this.#attempt(write)
-        if (done !== undefined) return done.result
+        if (done !== undefined) return done
       }
     } finally {
       this.#copy.onBatch = undefined
@@ -189,27 +211,27 @@ export class Store {
   }
 
   /** Tries once to write a change. Returns undefined if another attempt is needed. */
-  async #attempt<T>(write: Write<T>): Promise<{ readonly result: T } | undefined> {
+  async #attempt<T>(write: Write<T>): Promise<Decision<T> | undefined> {
     const { clock, timers } = this.#system
     if (!(await this.#orPause(write, () => this.#copy.update().then(() => true)))) return undefined
     if (write.found) return write.found
     const { topicId, offset, state } = this.#copy.last
-    const decision = await write.decide(state)
+    const decision = await write.decide(state, this.ids)
     if (decision.records.length === 0) return decision
+    const records = decision.publishesIds ? decision.records : [...this.#unpublished(state), ...decision.records]
     if (!(await this.#orPause(write, () => this.#topic.prepare().then(() => true)))) return undefined
     if (topicId === undefined) return undefined
-    const batch = this.#batchOf(state, decision.records)
+    const batch = this.#batchOf(state, records)
     const name = nameOf(offset, BatchView.at(batch))
     const startMs = clock.monotonicMs()
     const isAppended = await this.#orPause(write, () => this.#topic.append({ topicId, offset }, batch))
-    if (isAppended === undefined) write.unanswered.set(name, decision.result)
+    if (isAppended === undefined) write.unanswered.set(name, decision)
     if (isAppended === false) {
       write.problem = 'other writers were faster, or earlier records are not replicated yet'
       await pause(timers, 1)
     }
     if (!isAppended) return undefined
-    // Read the appended records back at once, so that this node remembers their schema ids. That way the node cannot
-    // hand out the same id twice, even if `_schemas` is deleted right afterwards.
+    // Read the appended records back at once, so that this node remembers imported ids even if `_schemas` is deleted.
     this.#copy.update().catch(() => {})
     // Pause now and then to let other nodes write. Otherwise the node that leads `_schemas` would win every race to
     // append, since its writes need no network round trip.

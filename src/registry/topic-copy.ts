@@ -3,12 +3,14 @@ import { readRecords } from '../../protocol/records/record.ts'
 import type { Logger } from '../base/logger.ts'
 import type { TimeSlicer } from '../base/scheduling/time-slicer.ts'
 import { SCHEMAS_TOPIC } from './config.ts'
+import type { GivenIds } from './given-ids.ts'
 import type { SchemasTopic } from './ports.ts'
 import { RegistryState, type StateOptions } from './state.ts'
 import { replay } from './topic-records.ts'
 
 export interface TopicCopyOptions extends StateOptions {
   readonly topic: SchemasTopic
+  readonly ids: GivenIds
   readonly slicer: TimeSlicer
   readonly logger: Logger
 }
@@ -103,20 +105,15 @@ export class TopicCopy {
       if (!(await this.#read(copy, end, false))) throw new Error('the log has changed while it was read')
       this.#replace(copy)
     }
+    this.#options.ids.add({ taken: this.#copy.state.taken.ranges })
     if (end === undefined) throw new Error('its new leader does not know yet which records are committed')
   }
 
-  /**
-   * Replaces the registry's in-memory state with one newly loaded from `_schemas`. The highest schema id is carried
-   * over, so that a new schema never gets an id that old records still use. Ids start over only when a test resets the
-   * registry.
-   */
+  /** Replaces the registry's in-memory state with one newly loaded from `_schemas`. */
   #replace(copy: Copy): void {
     const { topicId, state } = this.#copy
     this.#copy = copy
-    if (topicId !== undefined && topicId === this.#expectedToGo) return
-    copy.state.noteId(state.highestId)
-    if (topicId === undefined || topicId === copy.topicId || state.highestId === 0) return
+    if ([undefined, this.#expectedToGo, copy.topicId].includes(topicId) || state.highestId === 0) return
     this.#options.logger.warn(
       `the topic ${SCHEMAS_TOPIC} was deleted, and the schema registry has lost its schemas; records that name their ids cannot be decoded`,
       { highestId: state.highestId },

@@ -4,6 +4,7 @@ import { isObject } from '../base/json/value.ts'
 import { COMPATIBILITY_LEVELS, type CompatibilityLevel } from './config.ts'
 import { type Content, contentJson, fingerprintOf, type JsonObject } from './content.ts'
 import { SCHEMA_TYPES, type SchemaReference } from './formats/schema.ts'
+import { type IdRange, isIdRanges } from './id-ranges.ts'
 import type { ClientCounting } from './index-counting.ts'
 import type { RegistryState, Settings, Version } from './state.ts'
 
@@ -21,6 +22,8 @@ export interface TopicRecord {
  * The id goes into a NOOP record with this subject name. Other registry implementations ignore NOOP records.
  */
 const HIGHEST_ID = 'odradek.highest.id'
+/** The subject of the NOOP record that tells all nodes which ids are taken, although the topic has no schemas for them. */
+const TAKEN_IDS = 'odradek.taken.ids'
 
 /**
  * `odradekFormat: 2` in a `_schemas` record means that the schema's number literals are stored exactly as the client
@@ -78,6 +81,11 @@ export const highestIdRecord = (id: number): TopicRecord => ({
   value: { id },
 })
 
+export const takenIdsRecord = (ranges: readonly IdRange[]): TopicRecord => ({
+  key: subjectKey('NOOP', TAKEN_IDS),
+  value: { ranges },
+})
+
 /**
  * Serializes records for the `_schemas` topic. Deleting a key can take several tombstones. The same JSON key may have
  * been written with its fields in different orders, and compaction treats each variant as a separate key.
@@ -126,7 +134,13 @@ export function replay(state: RegistryState, keyBytes: Buffer | null, valueBytes
       break
     case 'NOOP':
       if (subject === HIGHEST_ID && !isDeletion) state.noteId(positive(value(), 'id'))
+      if (subject === TAKEN_IDS && !isDeletion) state.taken.addAll(rangesOf(value()))
   }
+}
+
+function rangesOf({ ranges }: JsonObject): IdRange[] {
+  if (!isIdRanges(ranges)) throw new Error('the ranges of ids are invalid')
+  return ranges
 }
 
 function noteSpelling({ keySpellings }: RegistryState, own: string, spelling: string, isDeletion: boolean): void {

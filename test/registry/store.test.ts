@@ -2,9 +2,11 @@ import t from 'tap'
 import { BatchView } from '../../protocol/records/batch.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 import { TimeSlicer } from '../../src/base/scheduling/time-slicer.ts'
+import { createSystemDisk } from '../../src/base/system/disk.ts'
 import type { Timers } from '../../src/base/time.ts'
 import { schemaThread } from '../../src/node/registry/schema-thread.ts'
 import { deleteSubject } from '../../src/registry/deletion.ts'
+import { GivenIds } from '../../src/registry/given-ids.ts'
 import { type Job, outcomeOf } from '../../src/registry/jobs/jobs.ts'
 import { JobRunner } from '../../src/registry/jobs/runner.ts'
 import type { Position, SchemasTopic } from '../../src/registry/ports.ts'
@@ -61,7 +63,14 @@ function nodeOf(topic: MemoryTopic) {
   const warnings: string[] = []
   const logger = { ...silentLogger, warn: (message: string) => void warnings.push(message) }
   const slicer = new TimeSlicer(system)
-  const store = new Store(system, { topic, slicer, logger, defaultLevel: 'NONE', maxBytes: () => 1e9 })
+  const store = new Store(system, {
+    topic,
+    ids: new GivenIds(createSystemDisk(), [], logger),
+    slicer,
+    logger,
+    defaultLevel: 'NONE',
+    maxBytes: () => 1e9,
+  })
   return {
     store,
     slicer,
@@ -162,7 +171,7 @@ t.test('a slow compatibility check runs only once, and does not delay the regist
   t.same(jobs, ['print', 'print', 'print', 'compare'], 'each request, the stored version, and one comparison')
 })
 
-t.test('when _schemas is deleted, schema ids restart at 1 only if expectDeletion() was called first', async (t) => {
+t.test('when _schemas is deleted, the ids go on, and only an unexpected deletion is worth a warning', async (t) => {
   const topic = new MemoryTopic()
   const node = nodeOf(topic)
   await node.add('a', 1)
@@ -171,7 +180,7 @@ t.test('when _schemas is deleted, schema ids restart at 1 only if expectDeletion
   t.equal((await node.add('b', 2)).id, 2)
   node.store.expectDeletion()
   topic.recreate()
-  t.equal((await node.add('c', 3)).id, 1)
+  t.equal((await node.add('c', 3)).id, 3)
   t.equal(node.warnings.length, 1)
   t.match(node.warnings[0], '_schemas was deleted')
 })

@@ -4,8 +4,11 @@ import { fingerprintOf } from '../../src/registry/content.ts'
 import type { SchemaType } from '../../src/registry/formats/schema.ts'
 import { record, startRegistry } from './setup.ts'
 
-const { broker, ask, codeOf, register } = await startRegistry(t)
-t.beforeEach(() => broker.reset())
+let { broker, ask, codeOf, register } = {} as Awaited<ReturnType<typeof startRegistry>>
+// A reset would not begin the ids at 1 again.
+t.beforeEach(async (t) => {
+  ;({ broker, ask, codeOf, register } = await startRegistry(t))
+})
 
 const schemaKey = (subject: string, version: number) =>
   `{"keytype":"SCHEMA","subject":"${subject}","version":${version},"magic":1}`

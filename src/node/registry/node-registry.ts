@@ -5,6 +5,7 @@ import { httpUrl, parseHttpAddress } from '../../http/address.ts'
 import { HttpError, type RouteTable } from '../../http/routes.ts'
 import { openHttpServer } from '../../http/server.ts'
 import { RegistryError } from '../../registry/errors.ts'
+import { GivenIds, type LogDir } from '../../registry/given-ids.ts'
 import type { SchemaLookup } from '../../registry/records/lookup.ts'
 import { ValueCheck } from '../../registry/records/value-check.ts'
 import { Registry } from '../../registry/registry.ts'
@@ -18,6 +19,7 @@ export interface NodeRegistryOptions extends SchemasTopicOptions {
   readonly system: System
   readonly logger: Logger
   readonly tls: NodeTls | undefined
+  readonly dirs: readonly LogDir[]
   maxBytes(): number
   serves(): boolean
 }
@@ -26,6 +28,7 @@ export interface NodeRegistryOptions extends SchemasTopicOptions {
 export interface NodeRegistry {
   readonly url: string
   readonly lookup: SchemaLookup
+  readonly ids: GivenIds
   /**
    * The routes of the REST API, without an authentication check. The web console, which runs in the same process, calls
    * them directly.
@@ -46,15 +49,13 @@ export interface NodeRegistry {
    * version is already used by a different schema.
    */
   readonly importAll: Registry['importAll']
+  readonly publishIds: Registry['publishIds']
   /**
    * Starts reading the `_schemas` topic in the background, so that the first request does not have to wait for the
-   * topic to be read.
+   * topic to be read. Publishes the ids that the topic has lost, then and after each deletion.
    */
   load(): void
-  /**
-   * Tells the registry that a test is about to delete the `_schemas` topic on purpose. The registry then treats the
-   * deletion as a reset, after which schema ids begin again at 1.
-   */
+  /** Tells the registry that a test is about to delete the `_schemas` topic on purpose, which needs no warning. */
   expectDeletion(): void
   close(): Promise<void>
 }
@@ -70,11 +71,13 @@ export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRe
   const guard = () => {
     if (!serves()) throw new HttpError(503, 'the node is starting or stopping')
   }
+  const ids = new GivenIds(system.disk, options.dirs, logger)
   const registry = new Registry({
     system,
     config: live.values,
     logger,
     topic,
+    ids,
     thread: schemaThread,
     guard,
     limitBytes: options.maxBytes,
@@ -83,9 +86,12 @@ export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRe
   const key = 'odradek.schema.registry.listener'
   const at = parseHttpAddress(live.values[key]!)!
   const server = await openHttpServer({ at, key, tls, tables: [registry.table] })
+  const refresh = () => void registry.publishIds().catch(() => {})
+  let expectedToGo: string | undefined
   return {
     url: httpUrl(server.address),
     lookup: registry.lookup,
+    ids,
     table: { ...registry.table, guard },
     valueCheck: validated.length > 0 ? new ValueCheck(system, registry.lookup, validated) : undefined,
     heldBytes: () => registry.heldBytes,
@@ -99,8 +105,21 @@ export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRe
       }
     },
     importAll: (imported) => registry.importAll(imported),
-    load: () => void registry.load().catch(() => {}),
-    expectDeletion: () => registry.expectDeletion(),
+    publishIds: () => registry.publishIds(),
+    load() {
+      refresh()
+      let topicId = topic.id
+      // The other nodes may not have read the last ids before a deletion.
+      options.components()!.loader.subscribe(() => {
+        const former = topicId
+        topicId = topic.id
+        if (topic.isShared && ![undefined, topicId, expectedToGo].includes(former)) refresh()
+      })
+    },
+    expectDeletion() {
+      expectedToGo = topic.id
+      registry.expectDeletion()
+    },
     close() {
       registry.close()
       topic.close()

@@ -151,9 +151,9 @@ async function checkCompatibility(state: RegistryState, call: Call): Promise<Jso
 /** Wraps a registry operation (`decide`) so that its result is converted to a REST response body. */
 const withResult =
   <T>(decide: Decide<T>, json: (result: T) => unknown): Decide<unknown> =>
-  async (state) => {
-    const { records, result } = await decide(state)
-    return { records, result: json(result) }
+  async (state, ids) => {
+    const decision = await decide(state, ids)
+    return { ...decision, result: json(decision.result) }
   }
 
 const SUBJECT = '/subjects/{subject}'

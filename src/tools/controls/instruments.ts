@@ -14,7 +14,7 @@ import type { NodeHooks } from '../../node/hooks.ts'
 import type { NodeComponents } from '../../node/node-components.ts'
 import type { PublicFinding as Finding } from '../findings/finding.ts'
 import { type InitialData, writeInitialData } from '../initial-data/initial-data.ts'
-import { moveLeader, replaceTopics } from '../local-cluster/cluster-admin.ts'
+import { moveLeader, publishSchemaIds, replaceTopics } from '../local-cluster/cluster-admin.ts'
 import { ClusterView, type FaultyNodes } from '../local-cluster/cluster-view.ts'
 import { produce } from '../local-cluster/produce.ts'
 import {
@@ -428,6 +428,7 @@ export class Instruments {
       this.#shift.steps = REAL_TIME
       await replaceTopics(this.#view, topics)
       await writeInitialData(this.#view, this.#system, { topics, schemas, backup }, silentLogger)
+      await publishSchemaIds(this.#view)
       this.#activity.beginAfter('reset')
     })
     if (withNodes) await this.#view.waits.untilNo(() => lateBroker(this.#view), 'the ISRs are not full')

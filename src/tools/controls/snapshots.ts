@@ -6,7 +6,7 @@ import type { TopicToCreate } from '../../node/config/config-sources.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { type CommittedOffset, commitOffsets } from '../client/group-offsets.ts'
 import { hasSucceeded } from '../client/outcomes.ts'
-import { creationOf, replaceTopics } from '../local-cluster/cluster-admin.ts'
+import { creationOf, publishSchemaIds, replaceTopics } from '../local-cluster/cluster-admin.ts'
 import type { ClusterView } from '../local-cluster/cluster-view.ts'
 import { fillPartition } from '../local-cluster/fill-partition.ts'
 import { findGroups, findOffsets } from '../local-cluster/groups.ts'
@@ -127,6 +127,7 @@ export class Snapshots {
         partitions.map((partition) => this.#fill(topic.name, partition)),
       ),
     )
+    await publishSchemaIds(this.#view)
     for (const [groupId, offsets] of snapshot.groups) await this.#commit(groupId, offsets)
     for (const [groupId, progress] of snapshot.shareGroups) await restoreShareProgress(this.#view, groupId, progress)
   }

@@ -1,5 +1,7 @@
 import { crc32c } from '../../../protocol/checksum.ts'
 import { type BatchView, batches, claimedBatchSize, HEADER_UP_TO_MAGIC } from '../../../protocol/records/batch.ts'
+import { IdRanges } from '../../registry/id-ranges.ts'
+import { scanSchemaNames } from '../../registry/records/batch-ids.ts'
 import { isUrl } from '../../tiered/store/config.ts'
 import { bucketSource } from './bucket-source.ts'
 import { directorySource } from './directory-source.ts'
@@ -36,12 +38,18 @@ export class Dump {
   readonly manifest: Manifest
   /** Statistics about the records of each topic, keyed by topic name. */
   readonly facts = new Map<string, TopicFacts>()
+  /** The schema ids that the source had given out, and those that the records seem to carry. */
+  readonly schemaIds = new IdRanges()
   readonly #source: DumpSource
 
   private constructor(source: DumpSource, manifest: Manifest) {
     this.dir = source.name
     this.#source = source
     this.manifest = manifest
+    this.schemaIds.add(
+      1,
+      manifest.schemas.reduce((most, { id }) => Math.max(most, id), manifest.highestSchemaId ?? 0),
+    )
   }
 
   /** Reads the manifest and verifies every file. Throws a DumpError that names the first damaged file. */
@@ -63,7 +71,9 @@ export class Dump {
       const bytes = segments.reduce((sum, segment) => sum + segment.bytes, 0)
       facts.partitionBytes = Math.max(facts.partitionBytes, bytes)
       for await (const chunk of this.batches(topic, partition)) {
-        for (const { isControl, recordCount, maxTimestamp } of chunk) {
+        for (const batch of chunk) {
+          const { isControl, recordCount, maxTimestamp } = batch
+          scanSchemaNames(batch, (name) => typeof name === 'number' && this.schemaIds.add(name))
           if (!isControl) facts.records += recordCount
           if (maxTimestamp >= 0) facts.oldestMs = Math.min(facts.oldestMs, maxTimestamp)
         }

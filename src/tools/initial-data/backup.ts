@@ -61,13 +61,12 @@ export function refuseUnfinishedLoad(dataDir: string, backup: Backup | undefined
   )
 }
 
-/** A registry that lacks the schemas of a loaded dump would give their ids to other schemas. */
 function refuseMissingSchemas(dataDir: string): void {
   const names = existsSync(dataDir) ? readdirSync(dataDir) : []
   const marker = names.find((name) => name.endsWith(WITHOUT_SCHEMAS))
   if (marker !== undefined)
     throw new ConfigError(
-      'An earlier start loaded a dump without its schemas, so the registry would give their ids to other schemas: ' +
+      'An earlier start loaded a dump without its schemas, so the registry could not decode its records: ' +
         `start with the same --load again, or remove ${join(dataDir, marker)} to go on without them.`,
     )
 }

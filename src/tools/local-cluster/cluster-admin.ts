@@ -27,7 +27,9 @@ export async function replaceTopics(view: ClusterView, topics: readonly TopicToC
   await view.waits.atMost(MARKERS_WITHIN_MS, () => !view.hasEndingTransaction)
   const { broker } = await view.brokerAtController()
   for (const { registry } of view.nodes()) registry?.expectDeletion()
+  shareSchemaIds(view)
   await Promise.all([deleteAllTopics(view, broker), ...view.coordinators.map(deleteAllGroups)])
+  shareSchemaIds(view)
   await broker.createTopics(topics)
   const { offset } = view.image
   const isNew = (image: MetadataImage) =>
@@ -41,9 +43,23 @@ export async function replaceTopics(view: ClusterView, topics: readonly TopicToC
 export async function prepareRegistry(view: ClusterView, schemas: readonly StartSchema[]): Promise<void> {
   if (view.nodes().every(({ registry }) => registry === undefined)) return
   const { registry } = await view.brokerAtController()
+  shareSchemaIds(view)
   await registry!.prepare(schemas, true)
   const { offset } = view.image
   await applied(view, (image) => image.offset >= offset)
+}
+
+/** Tells each registry of this process the ids that the others have given out. */
+function shareSchemaIds(view: ClusterView): void {
+  const [first, ...others] = view.nodes().flatMap(({ registry }) => registry?.ids ?? [])
+  for (const ids of others) first!.add(ids.stored)
+  for (const ids of others) ids.add(first!.stored)
+}
+
+/** Writes the ids that were given out before `replaceTopics` to the new `_schemas`, for dumps and for nodes that are down. */
+export async function publishSchemaIds(view: ClusterView): Promise<void> {
+  if (view.nodes().some(({ registry }) => registry !== undefined))
+    await (await view.brokerAtController()).registry!.publishIds()
 }
 
 /** Moves the leadership of a partition to the node `nodeId`, and makes that node the partition's preferred leader. */

@@ -2,8 +2,11 @@
 import t from 'tap'
 import { record, startRegistry } from '../setup.ts'
 
-const { broker, url, send, ask, codeOf, register } = await startRegistry(t)
-t.beforeEach(() => broker.reset())
+let { url, send, ask, codeOf, register } = {} as Awaited<ReturnType<typeof startRegistry>>
+// A reset would not begin the ids at 1 again.
+t.beforeEach(async (t) => {
+  ;({ url, send, ask, codeOf, register } = await startRegistry(t))
+})
 
 const ORDER = record('Order', 'id')
 const ORDER_2 = record('Order', 'id', 'note?')

@@ -266,27 +266,49 @@ t.test('the backup of a registry', async (t) => {
     })
   })
 
-  t.test('a dump that cannot read the topic of the registry says what may be missing', async (t) => {
-    const warned = { code: 0, stdout: /2 schemas/, stderr: /aliases, .* the ids of deleted schemas may be left out/ }
-    t.match(await (await source(t)).dump('--schema-registry', url), warned)
+  t.test('a dump that cannot list all settings fails, unless it is to go without them', async (t) => {
+    const other = await source(t)
+    const failed = await other.dump('--schema-registry', url)
+    t.match(failed, { code: 1, stderr: /lack schema settings, .* elsewhere: .*--without schema-settings/ })
+    t.notOk(existsSync(join(failed.dir, 'manifest.json')))
+    t.match(await other.dump('--schema-registry', url, '--without', 'schema-settings'), {
+      code: 0,
+      stdout: /2 schemas/,
+      stderr: /the schema settings are left out/,
+    })
     broker.faults.error('Fetch', 'TOPIC_AUTHORIZATION_FAILED', { topic: '_schemas', times: 1 })
-    t.match(await dump('--schema-registry', url), warned)
+    t.match(await dump('--schema-registry', url), { code: 1, stderr: /may not read it: .*--without schema-settings/ })
   })
 
-  t.test('a dump outlasts an outage of the registry, and names the settings that it is denied', async (t) => {
-    const { request } = RegistryClient.prototype
-    let outages = 2
-    t.capture(
-      RegistryClient.prototype,
-      'request',
-      async function (this: RegistryClient, method: string, route: string) {
-        if (route.includes('/versions/1') && outages-- > 0) throw new RegistryClientError('no leader', 50004)
-        if (route === '/mode/a') throw new RegistryClientError('denied', 40301)
-        return request.call(this, method, route)
-      },
-    )
-    t.match(await dump('--schema-registry', url), { code: 0, stdout: /2 schemas/, stderr: /left out: \/mode\/a\n$/ })
-  })
+  t.test(
+    'a dump outlasts an outage of the registry, and fails if it is denied a setting or the contexts',
+    async (t) => {
+      const { request } = RegistryClient.prototype
+      let outages = 2
+      let refused: readonly [route: string, code: number] = ['/mode/a', 501]
+      t.capture(
+        RegistryClient.prototype,
+        'request',
+        async function (this: RegistryClient, method: string, route: string) {
+          if (route.includes('/versions/1') && outages-- > 0) throw new RegistryClientError('no leader', 50004)
+          if (route === refused[0]) throw new RegistryClientError('refused', refused[1])
+          return request.call(this, method, route)
+        },
+      )
+      t.match(
+        await dump('--schema-registry', url),
+        { code: 0, stdout: /2 schemas/ },
+        'a registry without modes has none',
+      )
+      refused = ['/mode/a', 40301]
+      t.match(await dump('--schema-registry', url), { code: 1, stderr: /show \/mode\/a, .*--without schema-settings/ })
+      refused = ['/subjects?deleted=true', 40301]
+      await broker.produce('a', [{ value: '1', valueSubject: 'a' }])
+      const named = ['--schema-registry', url, '--topic', 'a']
+      t.match(await dump(...named), { code: 1, stderr: /lack schema contexts, .*--without schema-contexts/ })
+      t.match(await dump(...named, '--without', 'schema-contexts'), { code: 0, stdout: /1 schema\n/ })
+    },
+  )
 
   t.test('a dump warns of versions that an alias hides, and does not put others in their place', async (t) => {
     await rest(url, 'PUT /config/b', { alias: 'a' })

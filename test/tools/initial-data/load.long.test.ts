@@ -292,7 +292,7 @@ t.test(
     await withBroker({ dataDir }, async () => {})
     await t.rejects(
       withBroker({ dataDir, schemaRegistry: true }, async () => {}),
-      { message: /would give their ids to other schemas: start with the same --load again/ },
+      { message: /could not decode its records: start with the same --load again/ },
     )
     await withBroker({ ...options, schemaRegistry: true }, async ({ schemaRegistryUrl: url }) => {
       t.match(await jsonAt(`${url}/subjects/a/versions/latest`), { id: 21 })

@@ -44,7 +44,7 @@ const dumpOptions = (yargs: Argv) =>
     rate: { type: 'string', describe: 'read at most this many bytes per second, such as 500K or 20M' },
     without: {
       ...repeated,
-      choices: ['schemas', 'configs', 'groups'] as const,
+      choices: ['schemas', 'schema-settings', 'schema-contexts', 'configs', 'groups'] as const,
       defaultDescription: 'none',
       describe: 'a part to leave out, as a user must who may not read it; may be repeated',
     },

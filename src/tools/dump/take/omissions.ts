@@ -22,10 +22,12 @@ const unlessRefused = <T>(answer: Promise<T>): Promise<T | undefined> =>
   answer.catch((error: Error) => (error instanceof ClientError || lacksApi(error) ? undefined : Promise.reject(error)))
 
 /** The parts that `--without` leaves out. A dump fails if it cannot read one of the others. */
-export type Part = 'schemas' | 'configs' | 'groups'
+export type Part = 'schemas' | 'schema-settings' | 'schema-contexts' | 'configs' | 'groups'
+
+export const nameOfPart = (part: Part): string => part.replace('-', ' ')
 
 export const cannotRead = (part: Part, reason: string, remedy: string): DumpError =>
-  new DumpError(`The dump would lack ${part}, since ${reason}: ${remedy}, or give --without ${part}.`)
+  new DumpError(`The dump would lack ${nameOfPart(part)}, since ${reason}: ${remedy}, or give --without ${part}.`)
 
 /** ListGroups silently omits the groups in a partition of `__consumer_offsets` that has no leader. */
 export function refuseOfflineGroups(offsetsTopic: readonly TopicMetadata[]): void {

@@ -14,7 +14,7 @@ import { currentLeaders } from '../../client/leader-watch.ts'
 import { checkAll } from '../../client/outcomes.ts'
 import { ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
 import { DumpError, type DumpedGroup } from '../manifest.ts'
-import { cannotRead, type Part, refuseHiddenGroups, refuseOfflineGroups, someOf } from './omissions.ts'
+import { cannotRead, nameOfPart, type Part, refuseHiddenGroups, refuseOfflineGroups, someOf } from './omissions.ts'
 import { type Period, type PlannedRange, planRanges, uploadedEnds } from './ranges.ts'
 
 /**
@@ -110,7 +110,7 @@ export async function planDump(client: Client, selection: Selection): Promise<Pl
         skipped,
         (name) => `the uploaded records of topic ${name} are left out: load this dump with --restore`,
       ),
-      ...selection.without.map((part) => `the ${part} are left out, as --without asks`),
+      ...selection.without.map((part) => `the ${nameOfPart(part)} are left out, as --without asks`),
     ],
   }
 }

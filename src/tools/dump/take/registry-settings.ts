@@ -1,14 +1,16 @@
 import type { ImportedSettings } from '../../../registry/import.ts'
 import type { RegistryClient } from '../../../registry/records/registry-client.ts'
 import { isSettings } from '../manifest.ts'
-import { someOf } from './omissions.ts'
-import { fewAtOnce, isRefusal } from './schemas.ts'
+import { cannotRead, someOf } from './omissions.ts'
+import { fewAtOnce, isNotImplemented, isRefusal } from './schemas.ts'
 
-/** Fetches the configs and modes that are set on the subjects. The subject null stands for the whole registry. */
+/**
+ * Fetches the configs and modes that are set on the subjects. The subject null stands for the whole registry.
+ * @throws DumpError if the registry denies a setting, or has one that Odradek lacks
+ */
 export async function readSettings(
   registry: RegistryClient,
   subjects: readonly (string | null)[],
-  warn: (text: string) => void,
 ): Promise<ImportedSettings[]> {
   const leftOut: string[] = []
   const read = async (subject: string | null, field: 'config' | 'mode') => {
@@ -20,6 +22,7 @@ export async function readSettings(
       const found: unknown = field === 'mode' ? { subject, mode: answer.mode } : { subject, config }
       if (isSettings(found)) return found
     } catch (error) {
+      if (isNotImplemented(error)) return undefined
       if (!isRefusal(error)) throw error
     }
     leftOut.push(path)
@@ -30,6 +33,10 @@ export async function readSettings(
     return config || mode ? [{ subject, ...config, ...mode }] : []
   })
   if (leftOut.length > 0)
-    warn(`settings that the registry refuses to show, or that Odradek lacks, are left out: ${someOf(leftOut)}`)
+    throw cannotRead(
+      'schema-settings',
+      `the registry refuses to show ${someOf(leftOut)}, or Odradek lacks their values`,
+      'use a login that may read them',
+    )
   return settings
 }

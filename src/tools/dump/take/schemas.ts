@@ -1,14 +1,11 @@
 // This file copies schemas from any schema registry that has Confluent's REST API.
 
-import { ProtocolError } from '../../../../protocol/errors.ts'
 import type { BatchView } from '../../../../protocol/records/batch.ts'
-import { readRecords } from '../../../../protocol/records/record.ts'
-import { ValueError } from '../../../registry/formats/schema.ts'
 import type { ImportedVersion } from '../../../registry/import.ts'
-import { type SchemaName, unframe } from '../../../registry/records/framing.ts'
+import { scanSchemaNames } from '../../../registry/records/batch-ids.ts'
 import { type RegistryClient, RegistryClientError, subjectPath } from '../../../registry/records/registry-client.ts'
 import { contextOf } from '../../../registry/state.ts'
-import { someOf } from './omissions.ts'
+import { cannotRead, type Part, someOf } from './omissions.ts'
 
 /**
  * The maximum number of schema ids that `odradek dump` looks up one by one. If the records contain more ids, the
@@ -30,30 +27,10 @@ export class NamedSchemas {
   names: Set<number | string> | undefined = new Set()
 
   scan(batch: BatchView): void {
-    if (this.names === undefined || batch.isControl) return
-    try {
-      for (const record of readRecords(batch)) {
-        if (record.key !== null) this.#add(() => unframe(record.key!, record.headers, 'key')?.name)
-        if (record.value !== null) this.#add(() => unframe(record.value!, record.headers, 'value')?.name)
-      }
-    } catch (error) {
-      // A batch that cannot be decoded does not stop the dump, because the user may be taking the dump to investigate
-      // that batch. There is no way to tell which schemas the batch uses, so all schemas are copied.
-      if (!(error instanceof ProtocolError)) throw error
-      this.names = undefined
-    }
-    if (this.names !== undefined && this.names.size > MAX_NAMED) this.names = undefined
-  }
-
-  #add(read: () => SchemaName | undefined): void {
-    try {
-      const name = read()
-      if (name !== undefined && ('guid' in name || name.id > 0)) this.names!.add('id' in name ? name.id : name.guid)
-    } catch (error) {
-      // A ValueError is ignored. It means that the data is too short to contain a schema id, or that the header with
-      // the schema id is malformed.
-      if (!(error instanceof ValueError)) throw error
-    }
+    const { names } = this
+    if (names === undefined) return
+    // A batch that cannot be decoded does not stop the dump, because the user may be taking the dump to investigate it.
+    if (!scanSchemaNames(batch, (name) => names.add(name)) || names.size > MAX_NAMED) this.names = undefined
   }
 }
 
@@ -69,12 +46,15 @@ interface VersionName {
 export async function readSchemas(
   registry: RegistryClient,
   names: NamedSchemas['names'],
+  hasContexts: boolean,
   warn: (text: string) => void,
 ): Promise<ImportedVersion[]> {
   const versions = new Map<string, ImportedVersion>()
   const asked = new Set<string>()
   const keyOf = ({ subject, version }: VersionName) => `${subject} version ${version}`
-  const listed = names === undefined ? await allVersions(registry) : await versionsNamed(registry, names, warn)
+  const all =
+    names === undefined ? await allVersions(registry) : await versionsNamed(registry, names, hasContexts, warn)
+  const listed = all.filter(({ subject }) => hasContexts || contextOf(subject) === '.')
   for (let wanted = listed; wanted.length > 0;) {
     const distinct = wanted.filter((name) => !asked.has(keyOf(name)) && asked.add(keyOf(name)))
     const found = await fewAtOnce(distinct, (name) => readVersion(registry, name))
@@ -98,14 +78,22 @@ export function referencedBy({ subject: referrer, references }: ImportedVersion)
 export const isRefusal = (error: unknown): boolean =>
   error instanceof RegistryClientError && /^(?:403|405|422|501)/.test(String(error.errorCode))
 
+/** A registry that lacks a route also lacks the settings that the route would show. */
+export const isNotImplemented = (error: unknown): boolean =>
+  error instanceof RegistryClientError && /^(?:405|501)/.test(String(error.errorCode))
+
 /** Returns whether the registry is unreachable, busy or without a leader. */
 export const isOutage = (error: Error): boolean =>
   error instanceof RegistryClientError && (error.errorCode === undefined || /^(?:429|5)/.test(String(error.errorCode)))
 
-const allSubjects = (registry: RegistryClient) => registry.request<string[]>('GET', '/subjects?deleted=true')
+export const allSubjects = (registry: RegistryClient, part: Part): Promise<string[]> =>
+  registry.request<string[]>('GET', '/subjects?deleted=true').catch((error) => {
+    if (!isRefusal(error)) throw error
+    throw cannotRead(part, 'the registry refuses to list its subjects', 'use a login that may list them')
+  })
 
 async function allVersions(registry: RegistryClient): Promise<VersionName[]> {
-  return fewAtOnce(await allSubjects(registry), async (subject) => {
+  return fewAtOnce(await allSubjects(registry, 'schemas'), async (subject) => {
     const versions = await registry.get<number[]>(`${subjectPath(subject)}/versions?deleted=true`)
     // The first version stands for a subject that cannot be listed, so that it is reported as missing.
     return (versions ?? [1]).map((version) => ({ subject, version }))
@@ -116,13 +104,10 @@ async function allVersions(registry: RegistryClient): Promise<VersionName[]> {
 async function versionsNamed(
   registry: RegistryClient,
   names: ReadonlySet<number | string>,
+  hasContexts: boolean,
   warn: (text: string) => void,
 ): Promise<VersionName[]> {
-  const subjects = await allSubjects(registry).catch((error) => {
-    if (!isRefusal(error)) throw error
-    warn('schemas outside the default context may be left out: this user may not list the subjects')
-    return []
-  })
+  const subjects = hasContexts ? await allSubjects(registry, 'schema-contexts') : []
   const contexts = [...new Set(['.', ...subjects.map(contextOf)])]
   const unknown: (number | string)[] = []
   const versions = await fewAtOnce([...names], async (name) => {

@@ -1,6 +1,6 @@
 // Takes the schemas of a dump from the state that the topic `_schemas` describes, so that no registry needs to be asked.
 import type { ImportedRegistry, ImportedVersion } from '../../../registry/import.ts'
-import type { RegistryState, Version } from '../../../registry/state.ts'
+import { contextOf, type RegistryState, type Version } from '../../../registry/state.ts'
 import { isSettings } from '../manifest.ts'
 import { type NamedSchemas, referencedBy } from './schemas.ts'
 
@@ -13,8 +13,15 @@ function exported(stored: Version): ImportedVersion {
 }
 
 /** Returns the versions that have one of the ids or GUIDs, with all that they refer to, or all versions without `names`. */
-export function storedVersions(state: RegistryState, names: NamedSchemas['names']): ImportedVersion[] {
-  const all = state.subjects(true).flatMap((subject) => state.versionsOf(subject, true))
+export function storedVersions(
+  state: RegistryState,
+  names: NamedSchemas['names'],
+  hasContexts: boolean,
+): ImportedVersion[] {
+  const all = state
+    .subjects(true)
+    .filter((subject) => hasContexts || contextOf(subject) === '.')
+    .flatMap((subject) => state.versionsOf(subject, true))
   const wanted = new Set(all.filter(({ id, guid }) => names === undefined || names.has(id) || names.has(guid)))
   for (const referrer of wanted)
     for (const { subject, version } of referencedBy(referrer)) {

@@ -22,7 +22,7 @@ import { PartitionCopy } from './partition-copy.ts'
 import { type PlannedTopic, planDump, type Selection } from './plan.ts'
 import { EndSearch, SEARCH_BYTES } from './ranges.ts'
 import { readSettings } from './registry-settings.ts'
-import { isOutage, NamedSchemas, readSchemas } from './schemas.ts'
+import { allSubjects, isOutage, NamedSchemas, readSchemas } from './schemas.ts'
 import { readSchemasTopic } from './schemas-topic.ts'
 import { storedSettings, storedVersions } from './stored-schemas.ts'
 
@@ -79,6 +79,8 @@ class DumpRun {
   readonly #options: DumpOptions
   readonly #takesAll: boolean
   readonly #hasUntil: boolean
+  readonly #hasSettings: boolean
+  readonly #hasContexts: boolean
   /** The schemas that the copied records name. It is undefined if the dump takes all schemas, or none. */
   #named: NamedSchemas | undefined
   readonly #warnings = new Set<string>()
@@ -94,6 +96,8 @@ class DumpRun {
     this.#options = options
     this.#takesAll = selection.topics.length + selection.groups.length === 0
     this.#hasUntil = selection.untilMs !== undefined
+    this.#hasSettings = !selection.without.includes('schema-settings')
+    this.#hasContexts = !selection.without.includes('schema-contexts')
   }
 
   async run(): Promise<string> {
@@ -108,6 +112,8 @@ class DumpRun {
     // The topic is read now to fail early, and again at the end for the schemas of all copied records.
     const hasSchemas = readsTopic ? (await this.#storedState()).highestId > 0 : registry !== undefined
     if (hasSchemas && !this.#takesAll) this.#named = new NamedSchemas()
+    if (registry !== undefined)
+      await retrying(client, () => this.#failEarly(registry, plan.topics), { passes: isOutage })
     const notes = await retrying(client, async () => [
       ...plan.notes,
       ...(this.#takesAll ? await accessRulesLeftOut(client) : []),
@@ -222,19 +228,26 @@ class DumpRun {
     this.#options.onProgress(`${percent} %, ${this.#records.toLocaleString('en-US')} records, ${mib} MiB`)
   }
 
+  /** Meets the usual refusals before any record is copied. */
+  async #failEarly(registry: RegistryClient, topics: readonly PlannedTopic[]): Promise<void> {
+    if (this.#takesAll) await this.#readUnlisted(Math.min((await allSubjects(registry, 'schemas')).length, 1))
+    else if (this.#hasContexts) await allSubjects(registry, 'schema-contexts')
+    await readSettings(registry, this.#subjectsOf([], topics.slice(0, 1), undefined))
+  }
+
   async #readRegistry(registry: RegistryClient, topics: readonly PlannedTopic[]) {
     this.#options.onProgress('reading schemas')
-    const schemas = await readSchemas(registry, this.#named?.names, this.#warn)
+    const schemas = await readSchemas(registry, this.#named?.names, this.#hasContexts, this.#warn)
     const highestListed = schemas.at(-1)?.id ?? 0
-    const stored = this.#takesAll ? await this.#readUnlisted(highestListed) : undefined
-    const settings = await readSettings(registry, this.#subjectsOf(schemas, topics, stored), this.#warn)
+    const stored = await this.#readUnlisted(highestListed)
+    const settings = await readSettings(registry, this.#subjectsOf(schemas, topics, stored))
     return { schemas, schemaSettings: settings, highestSchemaId: Math.max(highestListed, stored?.highestId ?? 0) }
   }
 
   async #readTopic(topics: readonly PlannedTopic[]) {
     const state = await this.#storedState()
-    const schemas = storedVersions(state, this.#named?.names)
-    const subjects = this.#subjectsOf(schemas, topics, this.#takesAll ? state : undefined)
+    const schemas = storedVersions(state, this.#named?.names, this.#hasContexts)
+    const subjects = this.#subjectsOf(schemas, topics, state)
     return { schemas, schemaSettings: storedSettings(state, subjects), highestSchemaId: state.highestId }
   }
 
@@ -250,21 +263,29 @@ class DumpRun {
 
   /** Returns the subjects whose settings the dump takes. Null stands for the whole registry. */
   #subjectsOf(schemas: readonly ImportedVersion[], topics: readonly PlannedTopic[], stored: RegistryState | undefined) {
+    if (!this.#hasSettings) return []
     return [
       ...(this.#takesAll ? [null] : []),
       ...schemas.flatMap((version) => [version, ...version.references].map(({ subject }) => subject)),
       ...topics.flatMap(({ name }) => [`${name}-key`, `${name}-value`]),
-      ...(stored ? [...stored.configs.keys(), ...stored.modes.keys()] : []),
+      ...(stored && this.#takesAll ? [...stored.configs.keys(), ...stored.modes.keys()] : []),
     ]
   }
 
+  /** Reads what the REST API does not list: deleted ids, and the settings of subjects without versions, such as aliases. */
   async #readUnlisted(highestListed: number): Promise<RegistryState | undefined> {
     const stored = await readSchemasTopic(this.#client, this.#options.bytesPerSecond)
-    const missing =
-      'aliases, other settings of subjects without versions, and the ids of deleted schemas may be left out'
-    if (stored === undefined || stored.state.highestId < highestListed)
-      this.#warn(`${missing}: this user cannot read the registry's topic ${SCHEMAS_TOPIC} in this cluster`)
-    else if (stored.unreadableRecords > 0) this.#warn(`${missing}: ${SCHEMAS_TOPIC} has records that cannot be parsed`)
-    return stored?.state
+    if (!this.#takesAll || !this.#hasSettings) return stored?.state
+    const lacking = (problem: string, remedy: string) =>
+      cannotRead(
+        'schema-settings',
+        `only the topic ${SCHEMAS_TOPIC} lists all aliases and configs, and ${problem}`,
+        remedy,
+      )
+    const named = 'name the topics with --topic'
+    if (stored === undefined) throw lacking('this user may not read it', `allow Read on it, ${named}`)
+    if (stored.state.highestId < highestListed) throw lacking('this registry keeps its state elsewhere', named)
+    if (stored.unreadableRecords > 0) throw lacking('it has records that cannot be parsed', named)
+    return stored.state
   }
 }

@@ -10,6 +10,7 @@ import { tieredTopics } from '../../../metadata/tiered-topics.ts'
 import { AWAIT_LOAD } from '../../../node/client-hold.ts'
 import { ConfigError, type TopicToCreate } from '../../../node/config/config-sources.ts'
 import { RegistryError } from '../../../registry/errors.ts'
+import { GivenIds } from '../../../registry/given-ids.ts'
 import type { Client } from '../../client/client.ts'
 import { alterConfigs, topicResource } from '../../client/configs.ts'
 import { alterOffsets } from '../../client/group-offsets.ts'
@@ -61,6 +62,7 @@ export async function loadDump(view: ClusterView, options: LoadOptions): Promise
     if (record?.isFinished && unfinished === undefined) {
       await restoring?.()
       logger.info(`the dump ${dump.dir} is not loaded again: this data directory has loaded it before`)
+      load.reserveIds()
       if (record.lacksSchemas && (await load.importSchemas())) {
         await load.flush()
         record.noteSchemas(true)
@@ -222,14 +224,27 @@ class Load {
     const settings =
       schemaSettings ?? compatibility.map(({ subject, level }) => ({ subject, config: { compatibilityLevel: level } }))
     const passes = (error: Error) => error instanceof RegistryError && error.status >= 500
-    const importAll = async () => this.#registry?.importAll({ versions: schemas, settings, highestId })
-    if (schemas.length + settings.length + highestId > 0)
+    const importAll = async () => {
+      await this.#registry?.importAll({ versions: schemas, settings, highestId })
+      this.reserveIds()
+      await this.#registry?.publishIds()
+    }
+    if (settings.length + this.#options.dump.schemaIds.ranges.length > 0)
       await retrying(this.client, importAll, { forMs: RETRY_FOR_MS, passes })
     if (schemas.length === 0 || this.#registry !== undefined) return true
     this.#options.logger.warn(
       'the schemas of the dump are not loaded, since no schema registry runs: add --schema-registry, or the option schemaRegistry',
     )
     return false
+  }
+
+  /** Keeps the ids of the dump from other schemas, also in a registry that only a later start turns on. */
+  reserveIds(): void {
+    const { system, dump, logger } = this.#options
+    for (const { registry, logs } of this.#view.nodes()) {
+      const ids = registry?.ids ?? new GivenIds(system.disk, logs.dirs, logger)
+      ids.add({ taken: dump.schemaIds.ranges })
+    }
   }
 
   /**
