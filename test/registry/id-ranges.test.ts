@@ -20,7 +20,7 @@ t.test('ranges hold the same ids as a set, and neighbours are joined', async (t)
       all.find((id) => !set.has(id)),
     )
   })
-  t.doesNotThrow(() => fc.assert(property))
+  await t.resolves(fc.assert(property))
 })
 
 t.test('of too many single ids the lowest are kept, and no free id is lost', async (t) => {

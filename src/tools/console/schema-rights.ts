@@ -1,10 +1,10 @@
 // The registry has no ACLs, and the console reads it with its own login. So the user's ACLs on topics decide.
-import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { HttpError } from '../../http/routes.ts'
 import { ACL_CODES } from '../../metadata/acls.ts'
 import type { Client } from '../client/client.ts'
 import { clusterOperations } from '../client/cluster-info.ts'
+import { lookUpTopics } from '../client/topics.ts'
 import { isSubject, PARTS } from '../records/stated-formats.ts'
 import { type Call, registryOf } from './endpoint.ts'
 
@@ -19,13 +19,11 @@ export const mayChangeSchemas = async (client: Client): Promise<boolean> =>
   ((await clusterOperations(client)) & (1 << ACL_CODES.OPERATION.ALTER)) !== 0
 
 /** Brokers check the right to a topic before they look whether it exists. */
-async function describable(client: Client, names: readonly string[]): Promise<Set<string | null>> {
-  const allowed = new Set<string | null>()
-  for (let at = 0; at < names.length; at += TOPICS_AT_ONCE) {
-    const asked = names.slice(at, at + TOPICS_AT_ONCE).map((name) => ({ name }))
-    const { topics } = await client.send(API_KEY.METADATA, { topics: asked, allowAutoTopicCreation: false })
-    for (const { name, errorCode } of topics) if (errorCode !== ErrorCode.TOPIC_AUTHORIZATION_FAILED) allowed.add(name)
-  }
+async function describable(client: Client, names: readonly string[]): Promise<Set<string>> {
+  const allowed = new Set<string>()
+  for (let at = 0; at < names.length; at += TOPICS_AT_ONCE)
+    for (const { name, errorCode } of await lookUpTopics(client, names.slice(at, at + TOPICS_AT_ONCE)))
+      if (errorCode !== ErrorCode.TOPIC_AUTHORIZATION_FAILED) allowed.add(name)
   return allowed
 }
 
