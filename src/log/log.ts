@@ -590,9 +590,18 @@ export class Log {
    */
   advanceLogStart(offset: number): boolean {
     this.#state.ensureOnline()
-    const hasMoved = this.#state.advanceLogStart(offset)
-    if (hasMoved) this.#logStartSaved = this.#onLogStart?.()
-    return hasMoved
+    if (!this.#state.advanceLogStart(offset)) return false
+    this.#state.guard(() => this.#state.startMark?.set(offset))
+    this.#logStartSaved = this.#onLogStart?.()
+    return true
+  }
+
+  /**
+   * Returns whether another replica's log start may be the one that this log has lost with its checkpoint. Without such a
+   * loss, a later start elsewhere may as well mean that files are missing there.
+   */
+  mayHaveStartedAt(offset: number): boolean {
+    return this.logStartOffset < offset && offset <= this.#state.startDoubtedTo && !this.isTiered
   }
 
   /**

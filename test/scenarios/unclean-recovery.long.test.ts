@@ -227,6 +227,25 @@ t.test('a cleanly stopped last leader with a wrong topic id and log start keeps 
   for (const id of BROKERS) t.strictSame(valuesOf((await c.fetch(id, 1)).records), ['b', 'c'])
 })
 
+t.test('a leader that has lost each note of its log start takes that of a follower', async (t) => {
+  const c = await filled(t)
+  const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset: 1 }] }]
+  await c.ask(1, API_KEY.DELETE_RECORDS, { topics, timeoutMs: 10_000 })
+  for (const id of [3, 2, 1]) await c.stop(id)
+  for (const file of ['log-start-offset-checkpoint', 't-0/log-start-1']) c.node(1).disk.remove(`/data/${file}`)
+  await bootAndRead(c)
+  t.ok(c.replica(1).isLeader)
+  for (const id of BROKERS) t.equal(c.replica(id).log.logStartOffset, 1)
+})
+
+t.test('a leader that knows its log start does not take the later one of a follower', async (t) => {
+  const c = await filled(t)
+  for (const id of [3, 2, 1]) await c.stop(id)
+  c.node(2).disk.replaceFile('/data/log-start-offset-checkpoint', '0\n1\nt 0 2\n')
+  t.strictSame(await bootAndRead(c), VALUES)
+  t.same([c.replica(1).log.logStartOffset, c.replica(2).log.logStartOffset], [0, 2])
+})
+
 t.test('the only complete replica leads although its directory has a new id, and its log has none', async (t) => {
   const c = await filled(t)
   await c.run(200)

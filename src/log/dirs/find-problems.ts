@@ -38,6 +38,7 @@ import type { LogFacts } from '../state/load/log-facts.ts'
 import { nameOf } from '../state/load/log-files.ts'
 import { MAX_SNAPSHOT_BYTES } from '../state/producers/producer-snapshots.ts'
 import { isFirstSegmentMark } from '../state/side-files/first-segment-mark.ts'
+import { isLogStartMark } from '../state/side-files/log-start-mark.ts'
 import { isUnsyncedMark } from '../state/side-files/unsynced-marks.ts'
 import { CLEAN_SHUTDOWN_FILE } from './log-dir.ts'
 import { CHECKPOINTS, MAX_CHECKPOINT_BYTES, StoredDir } from './stored-dir.ts'
@@ -159,6 +160,7 @@ function problemOfName(name: string, names: readonly string[]): string | undefin
     (offset !== undefined && (name.endsWith(SNAPSHOT_SUFFIX) || name.endsWith(BATCHES_SUFFIX))) || OTHERS.test(name)
   return isKnown ||
     isFirstSegmentMark(name) ||
+    isLogStartMark(name) ||
     isUnsyncedMark(name) ||
     name === PARTITION_METADATA_FILE ||
     sideFileNamed(name)

@@ -2,11 +2,13 @@ import { type Disk, unlessFailed } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { offsetOfFile, PARTITION_METADATA_FILE, parseDirName, SIDE_FILES } from '../file-names.ts'
 import { isFirstSegmentMark } from '../state/side-files/first-segment-mark.ts'
+import { isLogStartMark } from '../state/side-files/log-start-mark.ts'
 
 const isFileOfLog = (name: string): boolean =>
   offsetOfFile(name) !== undefined ||
   name === PARTITION_METADATA_FILE ||
   isFirstSegmentMark(name) ||
+  isLogStartMark(name) ||
   Object.values(SIDE_FILES).some((kind) => kind.name === name)
 
 /** Tells the directory of a log from a folder that only has such a name, as `backup-2025` has. */

@@ -18,6 +18,7 @@ import type { ProducerState } from './producers/producer-state.ts'
 import type { Purge } from './purge.ts'
 import type { FirstSegmentMark } from './side-files/first-segment-mark.ts'
 import type { LeaderEpochs } from './side-files/leader-epochs.ts'
+import type { LogStartMark } from './side-files/log-start-mark.ts'
 import type { RemoteRange, RemoteRangeFile } from './side-files/remote-range-file.ts'
 import type { SegmentGaps } from './side-files/segment-gaps.ts'
 import { TopicIdFile } from './side-files/topic-id-file.ts'
@@ -53,6 +54,9 @@ export class LogState {
   readonly truncated: TruncatedBatches | undefined
   /** The metadata log needs none either, since its snapshots tell where it must begin. */
   readonly firstSegmentMark: FirstSegmentMark | undefined
+  readonly startMark: LogStartMark | undefined
+  /** Records below this offset may have been deleted, since the checkpoint that would say so is lost. */
+  startDoubtedTo: number
   /** Undefined for the metadata log, whose `quorum-progress` has the end of each sync. */
   readonly unsyncedMarks: UnsyncedMarks | undefined
   /** Undefined for the metadata log, whose snapshots show the files of another run. */
@@ -119,6 +123,8 @@ export class LogState {
     this.remoteRangeFile = loaded.remoteRangeFile
     this.truncated = loaded.truncated
     this.firstSegmentMark = loaded.firstSegmentMark
+    this.startMark = loaded.startMark
+    this.startDoubtedTo = loaded.startDoubtedTo
     this.unsyncedMarks = loaded.unsyncedMarks
     this.ownSegments = loaded.ownSegments
     this.damage = loaded.damage
@@ -138,6 +144,7 @@ export class LogState {
   }
 
   set logStartOffset(offset: number) {
+    if (this.startMark && offset < this.startMark.offset) this.startMark.set(offset)
     this.#logStartOffset = offset
     this.onChange?.()
   }

@@ -1,5 +1,6 @@
 // Missing oldest segments may be the work of another program's retention. If no replica has them, the log then begins
 // after them. Those that are known to be lost are damage like any other.
+import { DiskError } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Log } from '../../log/log.ts'
 import type { DamagedRange } from '../../log/state/damage/log-damage.ts'
@@ -39,4 +40,15 @@ export function beginAt(log: Log, logStartOffset: number, logger: Logger): void 
     { dir: log.dir, logStartOffset },
     'damage',
   )
+}
+
+/** Gives a leader the log start of a follower. Under compaction alone, that follower has lost files instead. */
+export function takeStart({ log }: Partition, logStartOffset: number): boolean {
+  try {
+    return isDeleted(log.config) && log.advanceLogStart(logStartOffset)
+  } catch (error) {
+    // The log has reported the failure of its disk.
+    if (error instanceof DiskError) return false
+    throw error
+  }
 }

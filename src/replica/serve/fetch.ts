@@ -4,6 +4,7 @@ import { assert } from '../../base/assert.ts'
 import { bytesOf } from '../../base/chunks.ts'
 import { giveBack } from '../../base/slabs.ts'
 import type { Partition } from '../partition.ts'
+import { takeStart } from '../repair/lost-start.ts'
 import type { ReplicaManager } from '../replica-manager.ts'
 import type { FetchPartitionResult, FetchRequest } from '../types.ts'
 import type { FetchEntry } from './fetch-entry.ts'
@@ -96,12 +97,13 @@ class FetchOperation {
     return this.#rackId === '' || followersInRack(partition, this.#rackId, this.#manager.image).length === 0
   }
 
-  /** Notes the follower's progress. Returns whether that has moved the high watermark. */
+  /** Notes the follower's progress. Returns whether that has moved the high watermark or the log start. */
   #updateFollower({ fetchOffset, logStartOffset }: FetchEntry, partition: Partition): boolean {
     const manager = this.#manager
     const { replicaId, replicaEpoch = -1 } = this.#request
     const { leaderState } = partition
     assert(leaderState !== undefined, 'a follower can only fetch from the leader')
+    const hasLostStart = partition.log.mayHaveStartedAt(logStartOffset) && takeStart(partition, logStartOffset)
     const moved = leaderState.updateFollower(replicaId, {
       fetchOffset,
       logStartOffset,
@@ -112,7 +114,7 @@ class FetchOperation {
     // The ISR expansion is proposed before the high watermark is advanced, because the high watermark must wait for a
     // follower that is being added to the ISR.
     manager.isr?.maybeExpand(partition, replicaId)
-    const hasAdvanced = moved && leaderState.advanceHighWatermark()
+    const hasAdvanced = (moved && leaderState.advanceHighWatermark()) || hasLostStart
     if (hasAdvanced) manager.changed(partition)
     else manager.deletions.check(partition)
     return hasAdvanced

@@ -47,14 +47,14 @@ for (const name of [
   '.kafka_cleanshutdown',
   't-0/partition.metadata',
 ]) {
-  t.test(`damage to ${name} neither hides nor commits a record`, async (t) => {
+  t.test(`damage to ${name} neither hides, commits nor brings back a record`, async (t) => {
     const intact = await stopped()
     const harmful: string[] = []
     for (const bytes of damaged(intact.readFile(`/a/${name}`))) {
       const disk = intact.copy()
       disk.replaceFile(`/a/${name}`, bytes)
       const { logStartOffset, logEndOffset, highWatermark, topicId } = (await start(disk)).get('t', 0)!
-      if (logStartOffset > 2 || logEndOffset !== 6 || highWatermark > 4 || topicId !== TOPIC_ID)
+      if (logStartOffset !== 2 || logEndOffset !== 6 || highWatermark > 4 || topicId !== TOPIC_ID)
         harmful.push(`${bytes}`)
     }
     t.strictSame(harmful, [])
@@ -76,7 +76,7 @@ t.test('the log of a deleted topic does not get the id of a new topic with its n
 })
 
 t.test('the start offset of a deleted topic does not apply to a new topic with its name', async (t) => {
-  const disk = await stopped()
+  const disk = await stopped('/a/t-0/log-start-2')
   t.equal((await start(disk.copy())).get('t', 0)!.logStartOffset, 2)
   disk.replaceFile(ID_FILE, `${disk.readFile(ID_FILE)}`.replace(TOPIC_ID, OTHER_ID))
   t.equal((await start(disk)).get('t', 0)!.logStartOffset, 0)
@@ -134,3 +134,50 @@ for (const end of ['shutdown', 'crash', 'roll and shutdown']) {
     t.strictSame(await epochsAfterRead(outdated), [3, 3], 'an earlier copy of the list')
   })
 }
+
+const STARTS = '/a/log-start-offset-checkpoint'
+const EPOCHS = '/a/t-0/leader-epoch-checkpoint'
+const MARK = '/a/t-0/log-start-2'
+const startOn = async (disk: MemoryDisk) => (await start(disk)).get('t', 0)!.logStartOffset
+
+t.test('deleted records stay deleted while the checkpoint or the mark knows the start', async (t) => {
+  for (const lost of [[STARTS], [STARTS, EPOCHS], [STARTS, '/a/.kafka_cleanshutdown'], [MARK], [MARK, EPOCHS]])
+    t.equal(await startOn(await stopped(...lost)), 2, lost.join())
+  const outdated = await stopped()
+  outdated.replaceFile(STARTS, '0\n1\nt 0 1\n')
+  t.equal(await startOn(outdated), 2, 'an earlier copy of the checkpoint')
+
+  const ofOthers = await stopped(MARK)
+  await (await start(ofOthers)).shutdown(8n)
+  ofOthers.remove(STARTS)
+  t.equal(await startOn(ofOthers), 2, 'the first start adds the mark')
+
+  const killed = await stopped()
+  const log = (await start(killed)).get('t', 0)!
+  log.advanceLogStart(3)
+  const left = killed.copy()
+  left.remove(STARTS)
+  t.equal(await startOn(left), 3, 'a kill before the epochs are saved')
+})
+
+t.test('neither epochs that have lost their oldest entries nor a foreign mark hide a record', async (t) => {
+  for (const lost of [[], [STARTS]]) {
+    const disk = await stopped(...lost)
+    disk.replaceFile(EPOCHS, '0\n1\n1 4\n')
+    t.equal(await startOn(disk), 2)
+  }
+  const disk = await stopped()
+  disk.rename(MARK, '/a/t-0/log-start-4')
+  t.same([await startOn(disk), disk.exists('/a/t-0/log-start-4')], [2, false])
+})
+
+t.test('a log that begins anew below its former start keeps no mark that would hide its records', async (t) => {
+  const disk = await stopped()
+  const manager = await start(disk)
+  const log = manager.get('t', 0)!
+  log.truncateFullyAndStartAt(0)
+  log.appendAsLeader(batch({ count: 6 }), { leaderEpoch: 1, origin: 'client', nowMs: NOW_MS })
+  await manager.shutdown(8n)
+  for (const file of [STARTS, EPOCHS]) disk.remove(file)
+  t.equal(await startOn(disk), 0)
+})

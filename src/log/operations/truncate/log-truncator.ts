@@ -223,6 +223,7 @@ export class LogTruncator {
     if (this.#isLowered || end < log.highWatermark) this.#checkpoints.writeSoon()
     this.#isLowered = false
     log.logStartOffset = Math.min(log.logStartOffset, end)
+    log.startDoubtedTo = Math.min(log.startDoubtedTo, end)
     if (end < (log.remoteRange?.from ?? 0)) saveRemoteRange(log, { from: end, to: end })
     log.gaps.truncateEnd(end)
     producers.snapshots.removeWhere((offset) => offset > end)

@@ -16,6 +16,7 @@ import { replayProducers } from '../replay.ts'
 import { segmentOf } from '../roll.ts'
 import type { FirstSegmentMark } from '../side-files/first-segment-mark.ts'
 import type { LeaderEpochs } from '../side-files/leader-epochs.ts'
+import type { LogStartMark } from '../side-files/log-start-mark.ts'
 import type { RemoteRange, RemoteRangeFile } from '../side-files/remote-range-file.ts'
 import type { SegmentGaps } from '../side-files/segment-gaps.ts'
 import type { TxnIndexChecksums } from '../side-files/txn-index-checksums.ts'
@@ -50,6 +51,8 @@ export interface LoadedLog {
   txnChecksums: TxnIndexChecksums
   truncated: TruncatedBatches | undefined
   firstSegmentMark: FirstSegmentMark | undefined
+  startMark: LogStartMark | undefined
+  startDoubtedTo: number
   unsyncedMarks: UnsyncedMarks | undefined
   ownSegments: OwnSegments | undefined
   hasForeignFiles: boolean
@@ -160,6 +163,7 @@ class Loader {
     if (this.#segments.count > 0 && this.#readEndOffset() < survey.checkpointedStart) this.#dropAll()
     if (this.#segments.count === 0) this.#createFirst(survey.emptyAt)
     survey.mark?.renew(this.#segments.first.baseOffset, Number.isFinite(survey.remoteRange?.to))
+    survey.startMark?.set(survey.logStartOffset > this.#segments.first.baseOffset ? survey.logStartOffset : 0)
     survey.unsyncedMarks?.update(this.#segments.all)
     this.#endOffset = this.#readEndOffset()
     truncated?.add(savedEpochs, this.#endOffset, survey.facts.recoveryPoint)
@@ -256,6 +260,8 @@ class Loader {
       isNew: this.#files.isNew,
       txnChecksums: survey.txnChecksums,
       firstSegmentMark: survey.mark,
+      startMark: survey.startMark,
+      startDoubtedTo: facts.hasLogStarts ? 0 : endOffset,
       unsyncedMarks: survey.unsyncedMarks,
       ownSegments: survey.ownSegments,
       hasForeignFiles: survey.hasForeignFiles,

@@ -9,6 +9,8 @@ export interface LogFacts {
   readonly logStartOffset: number
   readonly highWatermark: number
   readonly compactedTo: number
+  /** True if the checkpoint of the log start offsets was intact, so that a missing entry means something too. */
+  readonly hasLogStarts: boolean
   /** The leader epoch of the record before the recovery point, if the checkpoint names it. */
   readonly syncedEpoch: number | undefined
   /** True if the last compaction may have been another program's, which leaves the list of gaps outdated. */
@@ -26,6 +28,7 @@ export const NO_FACTS: LogFacts = {
   logStartOffset: 0,
   highWatermark: 0,
   compactedTo: 0,
+  hasLogStarts: false,
   syncedEpoch: undefined,
   isCompactedByOthers: false,
   mayBeTiered: false,

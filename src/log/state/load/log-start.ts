@@ -29,6 +29,19 @@ export interface LogStart {
   readonly isProven: boolean
 }
 
+/**
+ * Returns the log start offset by the checkpoint and by its second copy. That mark may be left from an earlier topic or
+ * from before another program's run. It loses if the leader epochs begin below it, unless a crash may have kept them
+ * from being saved and no checkpoint is there to ask.
+ */
+export function markedStart(
+  { logStartOffset, clean, hasLogStarts }: LogFacts,
+  mark: number,
+  firstEpoch = NONE,
+): number {
+  return firstEpoch < mark && (clean || hasLogStarts) ? logStartOffset : Math.max(logStartOffset, mark)
+}
+
 /** `first` is the base offset of the oldest segment that is there. */
 export function judgeStart(first: number, witnesses: Witnesses): LogStart {
   const { files, facts, mark, firstEpoch = NONE } = witnesses

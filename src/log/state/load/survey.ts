@@ -25,6 +25,7 @@ import { LogDamage } from '../damage/log-damage.ts'
 import { segmentOf } from '../roll.ts'
 import { FirstSegmentMark } from '../side-files/first-segment-mark.ts'
 import { LeaderEpochs } from '../side-files/leader-epochs.ts'
+import { LogStartMark } from '../side-files/log-start-mark.ts'
 import { type RemoteRange, RemoteRangeFile, UNKNOWN_RANGE } from '../side-files/remote-range-file.ts'
 import { SegmentGaps } from '../side-files/segment-gaps.ts'
 import { TxnIndexChecksums } from '../side-files/txn-index-checksums.ts'
@@ -32,7 +33,7 @@ import { UnsyncedMarks } from '../side-files/unsynced-marks.ts'
 import { type Difference, judgeGaps } from './gap-verdict.ts'
 import { type LogFacts, NO_FACTS } from './log-facts.ts'
 import { type LogFiles, nameOf } from './log-files.ts'
-import { isHalfRemoved, judgeStart } from './log-start.ts'
+import { isHalfRemoved, judgeStart, markedStart } from './log-start.ts'
 import { isTornWrite } from './torn-write.ts'
 
 export interface SurveyOptions extends Partial<LogFacts> {
@@ -64,6 +65,7 @@ export class Survey {
   readonly damage: LogDamage
   readonly txnChecksums: TxnIndexChecksums
   readonly mark: FirstSegmentMark | undefined
+  readonly startMark: LogStartMark | undefined
   readonly unsyncedMarks: UnsyncedMarks | undefined
   readonly remoteRangeFile: RemoteRangeFile
   /** The topic's settings are not known yet, so the files must tell whether the log begins in tiered storage. */
@@ -106,10 +108,12 @@ export class Survey {
     const truncated = facts.isMetadataLog ? undefined : new TruncatedBatches(home)
     this.#files = files
     this.#snapshots = files.offsets(SNAPSHOT_SUFFIX)
-    this.facts = facts
     this.home = home
     this.parts = { environment, segments, gaps, epochs, truncated }
     this.epochsProblem = epochs.load(names)
+    this.startMark = facts.isMetadataLog ? undefined : new LogStartMark(home, names)
+    const logStartOffset = markedStart(facts, this.startMark?.offset ?? 0, epochs.entries[0]?.startOffset)
+    this.facts = Object.assign(facts, { logStartOffset })
     truncated?.load(names, { isOutdated: facts.lastWriter === 'others' })
     this.txnChecksums = new TxnIndexChecksums(home)
     this.txnChecksums.load(names)

@@ -1,6 +1,6 @@
-import { isDiskFull } from '../../../base/disk.ts'
 import { fileIn } from '../../../base/file-in.ts'
 import type { LogHome } from '../../files/side-file.ts'
+import { replaceMark } from './replace-mark.ts'
 
 const NAME = /^first-segment-(\d{1,16})(-tiered)?$/
 
@@ -37,16 +37,8 @@ export class FirstSegmentMark {
 
   /** Call it before the segment at `offset` becomes the first one. On a full disk, call it again when there is room. */
   set(offset: number, isTiered: boolean): void {
-    const { disk, dir } = this.#home
     const name = offset > 0 ? `first-segment-${offset}${isTiered ? '-tiered' : ''}` : undefined
-    try {
-      if (name !== undefined && !this.#names.includes(name)) disk.open(fileIn(dir, name), { create: true }).close()
-    } catch (error) {
-      if (isDiskFull(error)) return
-      throw error
-    }
-    for (const old of this.#names) if (old !== name) disk.remove(fileIn(dir, old))
-    this.#names = name === undefined ? [] : [name]
+    this.#names = replaceMark(this.#home, this.#names, name)
   }
 
   /** Sets the mark at a start. A raised mark must be durable before the checkpoints say that this program keeps it. */
