@@ -120,7 +120,7 @@ function hasDamagedId({ topicId }: Log, recorded: string | undefined, assigned: 
   return areAlike(known, assigned.topicId)
 }
 
-const areAlike = (one: string, other: string): boolean =>
+export const areAlike = (one: string, other: string): boolean =>
   [...one].filter((character, at) => character !== other[at]).length <= MAX_DAMAGED_CHARACTERS
 
 /** Returns true if the log in `dir` has a readable topic id, and that is not the recorded one. */

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
-import type { Disk } from '../../base/disk.ts'
+import type { System } from '../../base/ports.ts'
 import type { LogManager } from '../../log/dirs/log-manager.ts'
 import type { Stray, StrayLogs } from '../../log/dirs/stray-logs.ts'
 import type { Log } from '../../log/log.ts'
@@ -8,6 +8,9 @@ import type { SetAside } from '../../log/shared/set-aside.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { TopicHistory } from '../../quorum/damage/topic-history.ts'
 import { metadataLogDir } from '../../quorum/metadata-log.ts'
+import type { BrokerConfig } from '../config/config.ts'
+import { withReturnedConfigs } from './lost-configs.ts'
+import { Orphans } from './orphans.ts'
 
 export function partitionOf({ topic, partition, topicId }: Log, image: MetadataImage | undefined) {
   const known = image?.topics.byName.get(topic)
@@ -38,14 +41,16 @@ export interface Doubt {
 
 /** Compares the metadata with the logs of all nodes, and with the `-stray` directories that they could take back. */
 export class StoredPartitions {
+  readonly orphans: Orphans
   readonly #logs: readonly Log[]
   readonly #changed: readonly Log[]
   readonly #strays: readonly (readonly [Stray, StrayLogs])[]
   readonly #history: TopicHistory
+  readonly #withReturnedConfigs: (image: MetadataImage) => MetadataImage
   readonly #isUsed: (topicId: string) => boolean
 
   /** @param image the metadata, if it is intact. The metadata logs are read again only if it lacks a partition. */
-  constructor(disk: Disk, nodes: readonly StoredNode[], image: MetadataImage | undefined) {
+  constructor(system: System, nodes: readonly StoredNode[], config: BrokerConfig, image: MetadataImage | undefined) {
     this.#logs = nodes.flatMap(({ logs }) => [...logs.all()])
     this.#changed = nodes.flatMap((node) => changedLogs(node, image))
     this.#strays = nodes.flatMap(({ logs: { strays } }) => strays.find().map((stray) => [stray, strays] as const))
@@ -53,11 +58,12 @@ export class StoredPartitions {
     const usedIds = new Set(used.map(({ topicId }) => topicId))
     const unknownIds = new Set(used.filter((one) => !byId(one, image)).map(({ topicId }) => topicId))
     this.#isUsed = (topicId) => usedIds.has(topicId)
-    this.#history = new TopicHistory(
-      disk,
-      nodes.map(({ dir }) => metadataLogDir(dir)),
-      unknownIds,
-    )
+    const logDirs = nodes.map(({ dir }) => metadataLogDir(dir))
+    const history = new TopicHistory(system.disk, logDirs, unknownIds)
+    this.#history = history
+    this.#withReturnedConfigs = (current) => withReturnedConfigs(system.disk, logDirs, current)
+    const isDescribed = (topicId: string) => history.deleted.has(topicId) || history.describes(topicId)
+    this.orphans = new Orphans(system, nodes, config, { isDescribed, isUsed: this.#isUsed })
   }
 
   get deletedTopicIds(): ReadonlySet<string> {
@@ -83,6 +89,8 @@ export class StoredPartitions {
     if (image.features.metadataVersion === 0 && this.#logs.length > 0)
       return { reason: 'the metadata log has lost all its records' }
     if (this.#history.hasReturned(image, this.#isUsed)) return { reason: 'files with lost topics have come back' }
+    if (this.orphans.addTo(image) !== image) return { reason: 'the metadata lacks partitions that have records' }
+    if (this.#withReturnedConfigs(image) !== image) return { reason: 'files with lost configs have come back' }
     const only = this.#changed.filter((log) => partitionOf(log, image))
     return only[0] && { reason: `${only[0].dir} has files that its last run did not write`, only }
   }
@@ -98,6 +106,6 @@ export class StoredPartitions {
   }
 
   restoreTopics(image: MetadataImage): MetadataImage {
-    return this.#history.restoreIn(image, this.#isUsed)
+    return this.orphans.addTo(this.#withReturnedConfigs(this.#history.restoreIn(image, this.#isUsed)))
   }
 }

@@ -14,16 +14,12 @@ import { partitionReads } from '../broker/partition-reads.ts'
 import type { LiveConfig } from '../config/live-config.ts'
 import type { NodeComponents } from '../node-components.ts'
 import { confirmEpoch } from './confirm-epoch.ts'
+import { SCHEMAS_CONFIGS } from './schemas-configs.ts'
 
 const REQUEST_MS = 3000
 const PRODUCE_VERSION = 13
 const REPLICATION_FACTOR = 3
 const OTHER_BROKERS_MS = 60_000
-/**
- * The size limit of a record batch in the `_schemas` topic. It is large enough for the largest schema, and for the
- * tombstones of a subject with many versions.
- */
-const MAX_BATCH_BYTES = 8 * 1024 * 1024
 
 /** The error codes for which an append is not retried, because the retry would fail in the same way. */
 const LASTING: readonly number[] = [ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.INVALID_RECORD]
@@ -105,10 +101,7 @@ export class NodeSchemasTopic implements SchemasTopic {
   async #create(): Promise<void> {
     const replicationFactor = this.#replicationFactor
     const configs = {
-      'cleanup.policy': 'compact',
-      'compression.type': 'producer',
-      'max.message.bytes': MAX_BATCH_BYTES,
-      'unclean.leader.election.enable': false,
+      ...SCHEMAS_CONFIGS,
       ...(replicationFactor === REPLICATION_FACTOR && { 'min.insync.replicas': 2 }),
     }
     const { errorCode, errorMessage } = await this.#components.client.createTopic({

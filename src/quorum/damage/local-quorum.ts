@@ -27,7 +27,8 @@ interface Copy extends Examined, LocalVoter {
   readonly progress: ProgressStore
 }
 
-export interface LocalRecovery extends Partial<Pick<RecoveryOptions, 'epochJump' | 'from' | 'select' | 'complete'>> {
+export interface LocalRecovery
+  extends Partial<Pick<RecoveryOptions, 'epochJump' | 'from' | 'select' | 'complete' | 'mayBeEmpty'>> {
   readonly staticVoters: VoterSet
   readonly freshRecords: () => readonly MetadataRecord[]
 }

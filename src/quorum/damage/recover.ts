@@ -49,6 +49,8 @@ export interface RecoveryOptions {
   readonly epochJump?: number
   /** Leaves out parts of the copies. */
   readonly select?: (copies: readonly Survey[]) => readonly Survey[]
+  /** True if `complete` may be the only source of the metadata. */
+  readonly mayBeEmpty?: boolean
   /** Adds to the metadata that the copies of the log have. */
   readonly complete?: (image: MetadataImage) => MetadataImage
 }
@@ -79,7 +81,7 @@ export function planRecovery(options: RecoveryOptions): RecoveryPlan {
   const copies = [...surveyParts(environment, logDir), ...others]
   const salvaged = salvage(disk, options.select?.(copies) ?? copies)
   const { epoch, endOffset } = salvaged.end
-  if (endOffset === 0)
+  if (endOffset === 0 && !options.mayBeEmpty)
     throw new QuorumError(
       `${logDir} has no intact metadata. Use another node, or name a copy with --from. To begin a new cluster, use empty directories.`,
     )
@@ -98,7 +100,8 @@ export function planRecovery(options: RecoveryOptions): RecoveryPlan {
   if (snapshot.epoch >= LAST_EPOCH) throw new QuorumError(`${logDir} is too close to the last possible epoch.`)
   const logged = copies.find(({ voters }) => voters !== undefined)?.voters
   // A dynamic quorum has its voters in the first batch, and a cluster in one process has none in its configuration.
-  const isStatic = logged === undefined && (staticVoters.length > 0 || salvaged.missing[0]?.start !== 0)
+  const hasFirstBatch = endOffset > 0 && salvaged.missing[0]?.start !== 0
+  const isStatic = logged === undefined && (staticVoters.length > 0 || hasFirstBatch)
   const own = {
     ...local,
     endpoints: voterOf(logged ?? [], local.id)?.endpoints ?? [],

@@ -31,11 +31,19 @@ export class TopicHistory {
   /** The topic that each name stands for, as far as the records have been replayed. */
   readonly #named = new Map<string, FormerTopic | undefined>()
 
-  constructor(disk: Disk, logDirs: readonly string[], topicIds: ReadonlySet<string>) {
+  constructor(disk: Disk, logDirs: readonly string[], topicIds: ReadonlySet<string>, { onlySuperseded = false } = {}) {
     this.#topics = new Map([...topicIds].map((id) => [id, { id, configs: new Map(), partitions: new Map() }]))
     if (topicIds.size === 0) return
     for (const batch of findTopicRecords(disk, logDirs, topicIds))
-      for (const found of batch.records) this.#add(found, batch)
+      if (batch.isSuperseded || !onlySuperseded) for (const found of batch.records) this.#add(found, batch)
+  }
+
+  describes(topicId: string): boolean {
+    return this.#topics.get(topicId)?.name !== undefined
+  }
+
+  configsOf(topicId: string): ReadonlyMap<string, MetadataRecord> {
+    return this.#topics.get(topicId)?.configs ?? new Map()
   }
 
   #add({ next, topicId }: FoundRecord, { source, isSuperseded }: FoundBatch): void {

@@ -127,7 +127,7 @@ async function firstLife(layout: Layout, dir: string, count: number, ending: End
   const [intact, before] = [intactValues(dir), filesIn(dir)]
   try {
     const { added, read } = await live(layout, dir, count, ending)
-    const aside = intactValues(dir, (file) => file.includes('-stray'))
+    const aside = intactValues(dir, (file) => file.includes('set-aside'))
     const expected = [...(all ?? [...intact].filter((value) => !aside.has(value))), ...added]
     return { added, missing: expected.filter((value) => !read.has(value)) }
   } catch (error) {

@@ -80,12 +80,13 @@ t.test('a stop exits with 1 and sets records aside if their file has been replac
   )
 })
 
-t.test('a topic that was stashed during a start is served again after the stash is popped', async (t) => {
+t.test('a topic whose metadata is stashed is served, also after the stash is popped', async (t) => {
   const { dataDir, git } = await repository('pop')
   await write(dataDir, 'refunds')
   git('stash')
-  t.match(await lookAt(dataDir, 'orders'), { findings: [{ topic: 'refunds', evidence: [/refunds-0\.\w+-stray/] }] })
+  const served = { values: valuesOf('refunds', 0), findings: [{ kind: 'cleaning-held' }] }
+  t.match(await lookAt(dataDir, 'refunds'), served)
   git('checkout', '.')
   git('stash', 'pop')
-  t.strictSame(await lookAt(dataDir, 'refunds'), { values: valuesOf('refunds', 0), findings: [] })
+  t.match(await lookAt(dataDir, 'refunds'), served)
 })
