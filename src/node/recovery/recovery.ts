@@ -60,7 +60,9 @@ export async function beforeHosting(resources: NodeResources, broker: StartingBr
   logs.found.retainOnly((log) => placement.of(log) !== undefined)
   logs.environment.ownSegments.brokerEpoch = Number(brokerEpoch)
   logs.listOwnSegments()
-  logs.removePrecautions((topic) => !quorum.loader.image.topics.byName.has(topic))
+  // Where a start recovers by itself, a topic may only have lost its metadata.
+  if (logs.strays.deletedTopicIds === undefined)
+    logs.removePrecautions((topic) => !quorum.loader.image.topics.byName.has(topic))
   await logs.moves.promoteFutures((log, dirId) => placement.isAssignedDirectory(log, dirId))
   await broker.host()
   logs.strays.report((stray) => placement.isMissed(stray))

@@ -164,6 +164,17 @@ t.test('a clone that ignores *.log starts empty, and without a hold', async (t) 
   t.equal(await command(broker, 'topics list'), 'orders\n')
 })
 
+t.test('quarantined records outlast the metadata of their topic', async (t) => {
+  const dataDir = join(home, 'torn')
+  await (await single(dataDir, { topics: { orders: { seed: ['a'] } } })).stop()
+  const entry = join(dataDir, `set-aside-0.${'0'.repeat(32)}-stray`, `orders-0.0-1.torn.${Date.now()}`)
+  cpSync(join(dataDir, 'orders-0'), entry, { recursive: true })
+  rmSync(join(dataDir, 'orders-0'), { recursive: true })
+  loseMetadata(dataDir)
+  await (await single(dataDir, { topics: { other: { seed: ['b'] } } })).stop()
+  t.ok(readdirSync(entry).includes(`${'0'.repeat(20)}.log`))
+})
+
 t.test('a topic whose deletion a kill has interrupted stays deleted', async (t) => {
   const [dataDir, before] = [join(home, 'deleted'), join(home, 'deleted copy')]
   {
