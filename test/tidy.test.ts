@@ -248,7 +248,7 @@ const READERS_OF_STORED_CONFIGS = {
     'node/mismatches/mismatches',
     'node/mismatches/stored-configs',
   ],
-  'keep notes among them': ['node/recovery/cleaning-holds', 'tiered/owner/notes'],
+  'keep notes among them': ['node/recovery/cleaning-holds', 'node/recovery/lost-configs', 'tiered/owner/notes'],
 }
 
 t.test('only a few files read the stored text of dynamic configs', async (t) => {
