@@ -74,8 +74,8 @@ export interface PeerOptions {
   /** The maximum time between a call to `send` and the arrival of the response. */
   requestTimeoutMs?: number
   /**
-   * If true, a request's time limit begins again with each earlier response, and after the throttle that one announces.
-   * A slow link or a quota then fails no request that only waits for its turn.
+   * If true, a request's time limit begins again whenever bytes arrive, and after the throttle that a response announces.
+   * A slow link or a quota then fails no request that only waits for its turn, or whose response is long.
    */
   isPatient?: boolean
 }
@@ -132,6 +132,7 @@ export class Peer {
   #answeredMs = 0
   /** The broker reads no request until then (KIP-219). */
   #throttledUntilMs = 0
+  #heardMs = 0
   #flushScheduled = false
   #closed: PeerError | undefined
   /** Whether a SASL exchange is in progress. Other requests are held back until it ends. */
@@ -382,7 +383,7 @@ export class Peer {
     if (!this.#options.isPatient) return timers.after(limitMs, expire)
     let sinceMs = clock.monotonicMs()
     const check = (): void => {
-      const turnMs = Math.max(this.#answeredMs, this.#throttledUntilMs)
+      const turnMs = Math.max(this.#heardMs, this.#throttledUntilMs)
       if (turnMs <= sinceMs) expire()
       else timer = timers.after(Math.max(0, turnMs + limitMs - clock.monotonicMs()), check)
       sinceMs = turnMs
@@ -467,6 +468,7 @@ export class Peer {
       return
     }
     if (this.#options.traffic) this.#options.traffic.bytesIn += chunk.length
+    if (this.#options.isPatient) this.#heardMs = this.#options.system.clock.monotonicMs()
     this.#frames.push(chunk)
     try {
       for (let frame = this.#frames.take(); frame !== undefined; frame = this.#frames.take()) this.#answer(frame)

@@ -3,21 +3,17 @@ import type { Codec } from '../../../protocol/compression/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { PeerError } from '../../net/peer.ts'
-import { type Client, type Connection, check, errorText, type TopicMetadata } from './client.ts'
+import { type Client, check, errorText, type TopicMetadata } from './client.ts'
 import { ClientError } from './client-error.ts'
+import { LeaderLink, SMALL_BATCH_BYTES } from './leader-link.ts'
 import { hasSucceeded } from './outcomes.ts'
 import type { OutgoingBatch } from './outgoing-batch.ts'
 import { MAX_IN_FLIGHT, PartitionQueue, type ProducerIdentity, type QueuedBatch } from './partition-queue.ts'
-import { ACKS, type ProduceOptions, produceBatches } from './produce.ts'
-import { errorCodeOf, isCoordinatorPending, isPassingForTopic, Retries, retrying } from './retry.ts'
+import { ACKS, type Produced, type ProduceOptions, produceBatches } from './produce.ts'
+import { errorCodeOf, isCoordinatorPending, isPassingForTopic, Retries, type RetryOptions, retrying } from './retry.ts'
+import { TopicLimits } from './topic-limits.ts'
 import { leaderOf, NO_LEADER, partitionKey, partitionText, type TopicPartition } from './topic-partitions.ts'
 
-/** The size of a batch before compression, unless its topic allows less. A larger record has a batch of its own. */
-export const BATCH_BYTES: number = 512 * 1024
-/** A request takes no further batch beyond this size, which is the default of the Java client. */
-const REQUEST_BYTES = 1024 * 1024
-/** The size of requests until one is answered soon, since each must cross a slow link within the time limit. */
-const SLOW_REQUEST_BYTES = 256 * 1024
 /** A broker gets producer ids from the controller. This is time enough for the election of a new one. */
 const PRODUCER_ID_WAIT_MS = 10_000
 
@@ -44,8 +40,22 @@ const TOO_LARGE: ReadonlySet<number | undefined> = new Set([
   ErrorCode.RECORD_LIST_TOO_LARGE,
 ])
 
+/** The errors that are about the records of a batch, so that later batches may succeed. */
+const INVALID: ReadonlySet<number | undefined> = new Set([
+  ErrorCode.CORRUPT_MESSAGE,
+  ErrorCode.INVALID_RECORD,
+  ErrorCode.INVALID_TIMESTAMP,
+])
+
 /** In a response to Produce, CORRUPT_MESSAGE is about the batch itself. */
 const passes = (error: Error): boolean => isPassingForTopic(error) && errorCodeOf(error) !== ErrorCode.CORRUPT_MESSAGE
+
+/** Records that the producer has given up. It goes on with the others. */
+export interface Loss {
+  readonly kind: 'too large' | 'invalid' | 'unconfirmed'
+  readonly numbers: readonly number[]
+  readonly reason: string
+}
 
 export interface SenderOptions extends ProduceOptions {
   readonly codec: Codec
@@ -53,13 +63,26 @@ export interface SenderOptions extends ProduceOptions {
   readonly isIdempotent?: boolean
   /** Called after each confirmation, with the number of records that are confirmed so far. */
   onSent?(sent: number): void
-  /** With acks=0, the producer goes on after a batch that may be lost, and calls this with a message for the user. */
-  onUnconfirmed(message: string): void
+  /** The Java client's `max.request.size`. */
+  readonly maxRequestBytes?: number | undefined
+  /** How long failures may follow each other. The default is the client's time limit. */
+  readonly retryForMs?: number | undefined
+  /** May throw, which ends the producer. */
+  onLoss(loss: Loss): void
+  /** Called when the producer has ended, so that its next call throws. */
+  onFailure?(): void
 }
 
 interface Sending {
   readonly queue: PartitionQueue
   readonly item: QueuedBatch
+}
+
+/** What has become of one batch of a request. */
+interface Answer {
+  readonly error?: Error
+  readonly mayFollowAppend?: boolean
+  readonly recordErrors?: Produced['recordErrors']
 }
 
 function unknownOutcome(unknown: readonly Sending[], cause: Error): string {
@@ -77,12 +100,12 @@ function unknownOutcome(unknown: readonly Sending[], cause: Error): string {
 export class BatchSender {
   /** The newest metadata of the topics that are written to. */
   readonly topics = new Map<string, TopicMetadata>()
-  /** The batch size of each topic that takes less than BATCH_BYTES. */
-  readonly limits = new Map<string, number>()
+  readonly limits: TopicLimits
+  readonly retryOptions: RetryOptions
   /** The number of records that the leaders have confirmed. */
   sent = 0
-  /** The number of records that may have been lost with acks=0. */
-  unconfirmed = 0
+  /** The highest number of a confirmed record. */
+  lastNumber = 0
   readonly #client: Client
   readonly #options: SenderOptions
   readonly #retries: Retries
@@ -90,12 +113,12 @@ export class BatchSender {
   /** The queues that have batches. One that has just sent comes last, so that each gets its turn. */
   readonly #busy = new Set<PartitionQueue>()
   readonly #leaders = new Map<string, Map<number, number>>()
+  readonly #links = new Map<number, LeaderLink>()
   /** The number of requests in flight, by broker. */
   readonly #requests = new Map<number, number>()
   /** Undefined before the first batch, and null if batches have no producer id. */
   #identity: ProducerIdentity | null | undefined
   #queuedBytes = 0
-  #requestBytes = SLOW_REQUEST_BYTES
   #isRecovering = false
   /** The time limit of the retries runs until this partition has confirmed a batch. */
   #failingSince: PartitionQueue | undefined
@@ -105,13 +128,15 @@ export class BatchSender {
   constructor(client: Client, options: SenderOptions) {
     this.#client = client
     this.#options = options
-    this.#retries = new Retries(client, { passes })
+    this.limits = new TopicLimits(client, options.acks === ACKS.NONE)
+    this.retryOptions = { forMs: options.retryForMs ?? client.timeoutMs }
+    this.#retries = new Retries(client, { ...this.retryOptions, passes })
     if (options.acks !== ACKS.ALL || options.isIdempotent === false) this.#identity = null
   }
 
   /** Updates `topics`. Throws ClientError if a topic does not exist. */
   async lookUp(names: readonly string[], { create = false } = {}): Promise<void> {
-    for (const topic of await retrying(this.#client, () => this.#client.topics(names, { create }))) {
+    for (const topic of await retrying(this.#client, () => this.#client.topics(names, { create }), this.retryOptions)) {
       this.topics.set(topic.name, topic)
       this.#leaders.set(topic.name, new Map(topic.partitions.map((one) => [one.partitionIndex, one.leaderId])))
     }
@@ -133,7 +158,7 @@ export class BatchSender {
    */
   async send(leftBytes: number): Promise<void> {
     if (this.#identity === undefined && this.#busy.size > 0)
-      this.#identity = await retrying(this.#client, () => this.#askForIdentity())
+      this.#identity = await retrying(this.#client, () => this.#askForIdentity(), this.retryOptions)
     this.#sendWhatIsReady()
     this.#maybeRecover()
     const isOver = () =>
@@ -145,6 +170,11 @@ export class BatchSender {
         this.#onChange = resolve
       })
     if (this.#failure !== undefined) throw this.#explained(this.#failure)
+  }
+
+  /** The batches that are neither confirmed nor given up. */
+  get unsettled(): QueuedBatch[] {
+    return [...this.#busy].flatMap(({ items }) => items)
   }
 
   #explained(error: Error): Error {
@@ -183,28 +213,38 @@ export class BatchSender {
 
   #inBackground(work: Promise<void>, ended: () => void): void {
     void work
-      .catch((error: Error) => {
-        this.#failure ??= error
-      })
+      .catch((error: Error) => this.#fail(error))
       .then(() => {
         ended()
+        if (this.#failure !== undefined) this.#options.onFailure?.()
         this.#sendWhatIsReady()
         this.#maybeRecover()
         this.#onChange?.()
       })
   }
 
+  #linkTo(leaderId: number): LeaderLink {
+    const link = this.#links.get(leaderId) ?? new LeaderLink(this.#client, leaderId, this.#options.maxRequestBytes)
+    this.#links.set(leaderId, link)
+    return link
+  }
+
   #nextRequest(leaderId: number, queues: readonly PartitionQueue[]): Sending[] {
+    const { requestBytes } = this.#linkTo(leaderId)
     const request: Sending[] = []
     let bytes = 0
     for (const queue of queues) {
-      const limit = this.limits.get(queue.topic) ?? BATCH_BYTES
-      const item = queue.next(leaderId, this.#identity!, limit)
+      let item = queue.next(leaderId, this.#identity!)
       if (item === undefined) continue
+      if (request.length > 0 && bytes + item.batch.sizeBytes > requestBytes) break
+      const limit = this.limits.batchBytes(queue.topic)
+      const fitting = Math.min(limit, requestBytes)
+      if (item.batch.sizeBytes > fitting && item.batch.recordCount > 1 && !item.mayBeStored)
+        item = this.#replace({ queue, item }, item.batch.split(fitting, limit))!
       // A record that may be too large goes alone, since a closed connection does not say which batch was refused.
       const goesAlone = this.#options.acks === ACKS.NONE && item.batch.sizeBytes > limit
+      if (goesAlone && request.length > 0) break
       bytes += goesAlone ? Number.POSITIVE_INFINITY : item.batch.sizeBytes
-      if (bytes > this.#requestBytes && request.length > 0) break
       queue.begin(item, this.topics.get(queue.topic)!.topicId, leaderId, this.#identity!)
       request.push({ queue, item })
       this.#busy.delete(queue)
@@ -214,76 +254,139 @@ export class BatchSender {
   }
 
   async #produce(leaderId: number, request: readonly Sending[]): Promise<void> {
-    const { topic, partition } = request[0]!.queue
-    let leader: Connection | undefined
-    let errors: (Error | undefined)[]
-    const { clock } = this.#client.system
-    const startMs = clock.monotonicMs()
-    try {
-      leader = await leaderOf(this.#client, { topic, partition, leaderId })
-      const batches = request.map(({ queue: { topic, partition }, item: { batch, stamp } }) => {
-        return { topic, partition, records: batch.encode(this.#options.codec, stamp) }
-      })
-      errors = (await produceBatches(leader, batches, this.#options)).map((one) =>
-        hasSucceeded(one)
-          ? undefined
-          : new ClientError(errorText(one.about, one.errorCode, one.errorMessage), one.errorCode),
-      )
-    } catch (error) {
-      errors = request.map(() => error as Error)
-    }
-    const isSoon = clock.monotonicMs() - startMs < this.#client.timeoutMs / 8
-    this.#requestBytes = isSoon ? REQUEST_BYTES : SLOW_REQUEST_BYTES
+    const answers = await this.#exchange(leaderId, request)
+    for (const [at, sending] of request.entries())
+      if (TOO_LARGE.has(errorCodeOf(answers[at]!.error)) && sending.item.batch.recordCount === 1)
+        await this.#learnLimit(sending)
     for (const [at, { queue, item }] of request.entries()) {
-      const error = errors[at]
+      const { error, mayFollowAppend = false, recordErrors = [] } = answers[at]!
       queue.end(item, error === undefined)
-      item.mayBeStored ||= leader !== undefined && error !== undefined && this.#mayFollowAppend(error)
+      item.mayBeStored ||= mayFollowAppend
       if (error === undefined) this.#confirmed({ queue, item })
-      else this.#failed({ queue, item }, error)
+      else this.#failed({ queue, item }, error, recordErrors)
     }
-    if (this.#options.acks === ACKS.NONE) this.#giveUpUnknown(request, errors[0])
+    if (this.#options.acks === ACKS.NONE) await this.#giveUpUnknown(request, answers[0]!.error)
     this.#options.onSent?.(this.sent)
+  }
+
+  #encoded({ item: { batch, stamp } }: Sending): Buffer {
+    return batch.encode(this.#options.codec, stamp)
+  }
+
+  async #learnLimit(sending: Sending): Promise<void> {
+    const { topic } = sending.queue
+    if (!this.limits.isExceeded(topic, this.#encoded(sending).length)) await this.limits.lookUp(topic)
+  }
+
+  async #exchange(leaderId: number, request: readonly Sending[]): Promise<Answer[]> {
+    const { topic, partition } = request[0]!.queue
+    const isOneWay = this.#options.acks === ACKS.NONE
+    let isSent = false
+    try {
+      const leader = await leaderOf(this.#client, { topic, partition, leaderId })
+      const batches = request.map((one) => {
+        return { topic: one.queue.topic, partition: one.queue.partition, records: this.#encoded(one) }
+      })
+      if (isOneWay) await this.#ensureFits(topic, batches[0]!.records.length)
+      isSent = true
+      // Batches are cut by their size before compression.
+      const bytes = request.reduce((sum, { item }) => sum + item.batch.sizeBytes, 0)
+      const outcomes = await this.#linkTo(leaderId).carry(leader, { bytes, isOneWay }, (limitMs) =>
+        produceBatches(leader, batches, { ...this.#options, limitMs }),
+      )
+      return outcomes.map((one) => {
+        if (hasSucceeded(one)) return {}
+        const error = new ClientError(errorText(one.about, one.errorCode, one.errorMessage), one.errorCode)
+        return { error, mayFollowAppend: this.#mayFollowAppend(error), recordErrors: one.recordErrors }
+      })
+    } catch (error) {
+      return request.map(() => ({ error: error as Error, mayFollowAppend: isSent && this.#mayFollowAppend(error) }))
+    }
+  }
+
+  /** With acks=0 no response would say that a batch is too large. The limit may have been raised meanwhile. */
+  async #ensureFits(topic: string, bytes: number): Promise<void> {
+    if (this.limits.isExceeded(topic, bytes)) await this.limits.lookUp(topic)
+    if (this.limits.isExceeded(topic, bytes)) check(ErrorCode.MESSAGE_TOO_LARGE, `Topic ${topic}`)
   }
 
   #confirmed({ queue, item }: Sending): void {
     this.sent += item.batch.recordCount
-    this.#remove({ queue, item })
+    this.lastNumber = Math.max(this.lastNumber, item.batch.numbers.at(-1)!)
+    this.#replace({ queue, item }, [])
+  }
+
+  /** Puts parts in the place of a batch, or nothing, and returns the first. */
+  #replace({ queue, item }: Sending, parts: readonly OutgoingBatch[]): QueuedBatch | undefined {
+    const first = queue.replace(item, parts)
+    this.#queuedBytes += parts.reduce((sum, { sizeBytes }) => sum + sizeBytes, -item.batch.sizeBytes)
     // The socket of an attempt that has timed out may still hold the bytes.
-    if (item.attempts === 1) item.batch.release()
-  }
-
-  #remove({ queue, item }: Sending): void {
-    queue.remove(item)
-    // The parts of a batch have more headers than it had.
-    this.#queuedBytes = Math.max(0, this.#queuedBytes - item.batch.sizeBytes)
+    if (item.attempts <= 1 && !item.mayBeStored) item.batch.release()
     if (queue.items.length === 0) this.#busy.delete(queue)
-    if (this.#failingSince !== queue || queue.failure !== undefined) return
-    this.#failingSince = undefined
-    this.#retries.progressed()
+    if (first === undefined && this.#failingSince === queue && queue.failure === undefined) {
+      this.#failingSince = undefined
+      this.#retries.progressed()
+    }
+    return first
   }
 
-  #failed({ queue, item }: Sending, error: Error): void {
+  #failed({ queue, item }: Sending, error: Error, recordErrors: NonNullable<Answer['recordErrors']>): void {
     // A batch behind a failed one is out of order. It gets its own answer when it is sent again.
-    if (queue.items[0] !== item) return
+    if (queue.items[0] !== item || queue.hasGap) return
     const code = errorCodeOf(error)
     if (item.mayBeStored && item.stamp === undefined) {
-      if (this.#options.acks !== ACKS.NONE) this.#failure ??= error
-    } else if (!item.mayBeStored && TOO_LARGE.has(code) && item.batch.recordCount > 1) {
-      this.limits.set(queue.topic, Math.min(item.batch.sizeBytes / 2, this.limits.get(queue.topic) ?? BATCH_BYTES))
+      if (this.#options.acks !== ACKS.NONE) this.#fail(error)
+    } else if (TOO_LARGE.has(code)) this.#tooLarge({ queue, item }, error)
+    else if (!item.mayBeStored && INVALID.has(code)) {
+      const reason = [error.message, recordErrors[0]?.batchIndexErrorMessage].filter(Boolean).join(' ')
+      const { numbers } = item.batch
+      const named = recordErrors.map(({ batchIndex }) => batchIndex).filter((at) => at in numbers)
+      this.#giveUp({ queue, item }, new Set(named.length > 0 ? named : numbers.keys()), { kind: 'invalid', reason })
     } else if (!item.mayBeStored && item.stamp !== undefined && ID_REFUSED.has(code)) this.#identity = null
     else if (passes(error)) queue.failure = error
-    else this.#failure ??= error
+    else this.#fail(error)
   }
 
-  #giveUpUnknown(request: readonly Sending[], error: Error | undefined): void {
-    if (error === undefined || !request[0]!.item.mayBeStored) return
-    this.#options.onUnconfirmed(unknownOutcome(request, error))
-    for (const sending of request) {
-      this.unconfirmed += sending.item.batch.recordCount
-      this.#remove(sending)
+  #fail(error: Error): void {
+    this.#failure ??= error
+  }
+
+  #tooLarge({ queue, item }: Sending, error: Error): void {
+    const { topic } = queue
+    if (item.batch.recordCount > 1) {
+      this.limits.refused(topic, item.batch.sizeBytes)
+      const limit = this.limits.batchBytes(topic)
+      this.#replace({ queue, item }, item.batch.split(limit, limit))
+      return
     }
-    // The next batches of these partitions must not go to a former leader.
+    const bytes = this.#encoded({ queue, item }).length
+    // No earlier attempt has stored a record that is above the limit.
+    if (item.mayBeStored && !this.limits.isExceeded(topic, bytes)) this.#fail(error)
+    else this.#giveUp({ queue, item }, new Set([0]), { kind: 'too large', reason: this.limits.explain(topic, bytes) })
+  }
+
+  /** Drops the records at these indexes of a batch that is not stored, and sends the others again. */
+  #giveUp({ queue, item }: Sending, indexes: ReadonlySet<number>, loss: Omit<Loss, 'numbers'>): void {
+    const numbers = item.batch.numbers.filter((_, at) => indexes.has(at))
+    // A leader names only so many invalid records, so more may follow.
+    this.#replace({ queue, item }, item.batch.split(SMALL_BATCH_BYTES, SMALL_BATCH_BYTES, indexes))
+    queue.hasGap = true
+    if (!queue.hasEpochsLeft) this.#identity = null
+    try {
+      this.#options.onLoss({ ...loss, numbers })
+    } catch (error) {
+      this.#fail(error as Error)
+    }
+  }
+
+  async #giveUpUnknown(request: readonly Sending[], error: Error | undefined): Promise<void> {
+    if (error === undefined || !request[0]!.item.mayBeStored) return
+    const numbers = request.flatMap(({ item }) => item.batch.numbers)
+    this.#options.onLoss({ kind: 'unconfirmed', numbers, reason: unknownOutcome(request, error) })
+    for (const sending of request) this.#replace(sending, [])
+    // The next batches of these partitions must not go to a former leader, nor exceed a limit that has been lowered.
     for (const { queue } of request) queue.failure = new ClientError(error.message, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    for (const topic of new Set(request.map(({ queue }) => queue.topic))) await this.limits.lookUp(topic)
   }
 
   /** All partitions that have failed share one pause and one request for metadata. */

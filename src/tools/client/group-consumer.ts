@@ -2,21 +2,23 @@ import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import type { Timer } from '../../base/time.ts'
-import { type Client, type Connection, check } from './client.ts'
+import { assignRanges, encodeSubscription } from './assignor.ts'
+import { type Client, type Connection, type Coordinator, check } from './client.ts'
 import { ClientError } from './client-error.ts'
 import { partitionsOf } from './consumer-protocol.ts'
 import { type CommittedOffset, commitOffsets, offsetsOfGroup } from './group-offsets.ts'
-import { removeMembers } from './groups.ts'
-import { assignRanges, encodeSubscription } from './range-assignor.ts'
+import { describeGroup, removeMembers } from './groups.ts'
 import { isPassing, retrying } from './retry.ts'
 
 const PROTOCOL_TYPE = 'consumer'
+/** This member gives up all its partitions before each join, which the cooperative protocol allows. */
+const COOPERATIVE = 'cooperative-sticky'
 /**
  * The assignor names that this client offers in JoinGroup. The client offers several, because it must have a name in
  * common with the other members (kafkajs knows only `RoundRobinAssigner`). As group leader, the client ignores the
  * chosen name and always assigns by range, which the protocol allows.
  */
-const ASSIGNORS = ['range', 'roundrobin', 'RoundRobinAssigner']
+const ASSIGNORS = ['range', 'roundrobin', 'RoundRobinAssigner', 'sticky', COOPERATIVE]
 const SESSION_TIMEOUT_MS = 30_000
 const REBALANCE_TIMEOUT_MS = 60_000
 const HEARTBEAT_MS = 3_000
@@ -36,11 +38,13 @@ export class GroupConsumer {
   readonly #client: Client
   readonly #groupId: string
   readonly #topics: string[]
-  #coordinator: Connection | undefined
+  #coordinator: Coordinator | undefined
   #memberId = ''
   #generationId = -1
   #heartbeat: Timer | undefined
   #mustRejoin = false
+  /** When this member has joined, if the group is cooperative. */
+  #cooperativeSinceMs: number | undefined
   /** The number of partitions that this member's topics had when it assigned them as the group's leader. */
   #assignedCount: number | undefined
 
@@ -75,12 +79,26 @@ export class GroupConsumer {
     }
   }
 
+  /** Returns whether partitions are on their way from other members, which takes a cooperative group a second round. */
+  async mayGetMore(): Promise<boolean> {
+    const sinceMs = this.#cooperativeSinceMs
+    if (sinceMs === undefined || this.#client.system.clock.monotonicMs() - sinceMs > REBALANCE_TIMEOUT_MS) return false
+    return this.#withCoordinator(async (coordinator) => {
+      const { state, members } = await describeGroup(coordinator, this.#groupId)
+      const assigned = members.flatMap((one) => one.partitions).filter(({ topic }) => this.#topics.includes(topic))
+      if (state !== 'Stable' || assigned.length < this.#countOf(await this.#partitions(this.#topics))) return true
+      // The second round may have ended without this member.
+      await this.#sendHeartbeat(coordinator)
+      return this.#mustRejoin
+    })
+  }
+
   /** Runs `step`, and follows the coordinator if it moves. The new coordinator knows the member and its generation. */
-  #withCoordinator<T>(step: (coordinator: Connection) => Promise<T>): Promise<T> {
+  #withCoordinator<T>(step: (coordinator: Connection, nodeId: number) => Promise<T>): Promise<T> {
     const attempt = async () => {
       try {
-        this.#coordinator ??= await this.#client.coordinator(this.#groupId)
-        return await step(this.#coordinator)
+        this.#coordinator ??= await this.#client.findCoordinator('group', this.#groupId)
+        return await step(this.#coordinator.connection, this.#coordinator.nodeId)
       } catch (error) {
         this.#coordinator = undefined
         throw error
@@ -118,6 +136,8 @@ export class GroupConsumer {
     if (this.#needsRejoin(joined.errorCode)) return undefined
     this.#memberId = joined.memberId
     this.#generationId = joined.generationId
+    const isCooperative = joined.protocolName === COOPERATIVE
+    this.#cooperativeSinceMs = isCooperative ? this.#client.system.clock.monotonicMs() : undefined
     const isLeader = joined.leader === joined.memberId && !joined.skipAssignment
     const partitions = isLeader ? await this.#partitions(null) : undefined
     this.#assignedCount = partitions && this.#countOf(partitions)
@@ -125,7 +145,7 @@ export class GroupConsumer {
       ...this.#identity(),
       protocolType: PROTOCOL_TYPE,
       protocolName: joined.protocolName,
-      assignments: partitions ? assignRanges(joined.members, partitions) : [],
+      assignments: partitions ? assignRanges(joined.members, partitions, isCooperative) : [],
     })
     return this.#needsRejoin(synced.errorCode) ? undefined : synced.assignment
   }
@@ -146,7 +166,7 @@ export class GroupConsumer {
     this.#mustRejoin = true
     if (this.#coordinator === undefined || this.#memberId === '') return
     try {
-      await removeMembers(this.#coordinator, this.#groupId, [this.#memberId])
+      await removeMembers(this.#coordinator.connection, this.#groupId, [this.#memberId])
     } catch (error) {
       // A passing error can be ignored: if LeaveGroup is not delivered, the coordinator removes the member after the
       // session timeout.
@@ -158,10 +178,8 @@ export class GroupConsumer {
     this.#heartbeat?.cancel()
     this.#heartbeat = this.#client.system.timers.after(HEARTBEAT_MS, async () => {
       try {
-        await this.#withCoordinator(async (coordinator) => {
-          const { errorCode } = await coordinator.send(API_KEY.HEARTBEAT, this.#identity())
-          if (this.#needsRejoin(errorCode)) this.#mustRejoin = true
-        })
+        // On the usual connection a long Fetch response, or its throttle, could outlast the session.
+        await this.#withCoordinator(async (_, id) => this.#sendHeartbeat(await this.#client.secondConnection(id)))
         void this.#lookForNewPartitions()
       } catch {
         // The heartbeat failed, so rejoin: `join` either finds the new coordinator or reports why it cannot.
@@ -169,6 +187,13 @@ export class GroupConsumer {
       }
       if (!this.#mustRejoin) this.#scheduleHeartbeat()
     })
+  }
+
+  async #sendHeartbeat(coordinator: Connection): Promise<void> {
+    const identity = this.#identity()
+    const { errorCode } = await coordinator.send(API_KEY.HEARTBEAT, identity)
+    // A join may have overtaken this request.
+    if (identity.generationId === this.#generationId && this.#needsRejoin(errorCode)) this.#mustRejoin = true
   }
 
   /**

@@ -18,6 +18,8 @@ const FIRST_BYTES = 256
 
 /** A batch whose records are encoded as they are added, so that no object of a record waits for the broker. */
 export class OutgoingBatch {
+  /** For each record, the number by which the user knows it, such as its line. */
+  readonly numbers: number[] = []
   recordCount = 0
   /** Before compression. */
   sizeBytes = BATCH_OVERHEAD
@@ -34,7 +36,7 @@ export class OutgoingBatch {
   }
 
   /** Returns false if the record would take the batch above `maxBytes`. The first record always fits. */
-  tryAdd(record: RecordInput, maxBytes: number): boolean {
+  tryAdd(record: RecordInput, number: number, maxBytes: number): boolean {
     const { timestamp } = record
     if (this.recordCount === 0) this.#baseTimestamp = timestamp
     const size = sizeOfBody(record, this.recordCount, this.#baseTimestamp)
@@ -42,6 +44,7 @@ export class OutgoingBatch {
     if (end > maxBytes && this.recordCount > 0) return false
     if (end > this.#bytes.length) this.#grow(Math.max(end, Math.min(2 * end, maxBytes)))
     this.sizeBytes = writeRecord(this.#bytes, this.sizeBytes, record, this.recordCount++, size, this.#baseTimestamp)
+    this.numbers.push(number)
     if (timestamp > this.#maxTimestamp) this.#maxTimestamp = timestamp
     return true
   }
@@ -66,10 +69,16 @@ export class OutgoingBatch {
     })
   }
 
-  split(maxBytes: number): OutgoingBatch[] {
+  /** Copies the records, except those at the indexes `without`, into a batch of `firstBytes` and others of `maxBytes`. */
+  split(firstBytes: number, maxBytes: number, without: ReadonlySet<number> = new Set()): OutgoingBatch[] {
     const parts: OutgoingBatch[] = []
-    for (const record of readRecords(BatchView.at(this.encode(Codec.NONE))))
-      while (!parts.at(-1)?.tryAdd(record, maxBytes)) parts.push(new OutgoingBatch(this.#pool))
+    const limit = () => (parts.length > 1 ? maxBytes : firstBytes)
+    let at = -1
+    for (const record of readRecords(BatchView.at(this.encode(Codec.NONE)))) {
+      if (without.has(++at)) continue
+      while (!parts.at(-1)?.tryAdd(record, this.numbers[at]!, limit()))
+        parts.push(new OutgoingBatch(this.#pool, Math.min(this.sizeBytes, parts.length > 0 ? maxBytes : firstBytes)))
+    }
     return parts
   }
 

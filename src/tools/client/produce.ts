@@ -36,9 +36,15 @@ export interface ProduceOptions extends GuardOptions {
    * a request.
    */
   readonly timeoutMs?: number
+  /** How long this client waits for the answer, with the same default. */
+  readonly limitMs?: number
 }
 
-type Produced = Outcome & { readonly baseOffset: number }
+export interface Produced extends Outcome {
+  readonly baseOffset: number
+  /** The records for which the leader has refused the batch (KIP-467). */
+  readonly recordErrors?: readonly { readonly batchIndex: number; readonly batchIndexErrorMessage: string | null }[]
+}
 
 /**
  * Writes batches of different partitions to their leader, in one request. Either all name their topic's id, or none does.
@@ -52,7 +58,7 @@ export async function produceBatches(
 ): Promise<Produced[]> {
   const byTopic = Map.groupBy(batches, ({ topic }) => topic)
   guardInternalTopics('produce', [...byTopic.keys()], options)
-  const { acks, timeoutMs = leader.timeoutMs } = options
+  const { acks, timeoutMs = leader.timeoutMs, limitMs = leader.timeoutMs } = options
   const topicData = Array.from(byTopic, ([name, ofTopic]) => ({
     ...(ofTopic[0]!.topicId === undefined ? { name } : { topicId: ofTopic[0]!.topicId }),
     partitionData: ofTopic.map(({ partition: index, records }) => ({ index, records })),
@@ -63,21 +69,21 @@ export async function produceBatches(
     await leader.sendOneWay(API_KEY.PRODUCE, request, version)
     // A broker handles the requests of a connection in order, and closes it if it refuses a batch with acks=0. So the
     // response to any later request shows that the batch has been appended.
-    await leader.send(API_KEY.METADATA, { topics: [], allowAutoTopicCreation: false })
+    await leader.send(API_KEY.METADATA, { topics: [], allowAutoTopicCreation: false }, { timeoutMs: limitMs })
     return batches.map((batch) => ({ about: partitionText(batch), errorCode: ErrorCode.NONE, baseOffset: -1 }))
   }
-  const { responses } = await leader.send(API_KEY.PRODUCE, request, version)
+  const { responses } = await leader.send(API_KEY.PRODUCE, request, { ...version, timeoutMs: limitMs })
   const answers = new Map(
     responses.flatMap(({ name, topicId, partitionResponses }) =>
       partitionResponses.map((answer) => [`${name || topicId} ${answer.index}`, answer] as const),
     ),
   )
   return batches.map((batch) => {
-    const { errorCode, errorMessage, baseOffset } =
+    const { errorCode, errorMessage, baseOffset, recordErrors } =
       answers.get(`${batch.topic} ${batch.partition}`) ??
       answers.get(`${batch.topicId} ${batch.partition}`) ??
       UNANSWERED
-    return { about: partitionText(batch), errorCode, errorMessage, baseOffset }
+    return { about: partitionText(batch), errorCode, errorMessage, baseOffset, recordErrors }
   })
 }
 
@@ -85,6 +91,7 @@ const UNANSWERED = {
   errorCode: ErrorCode.UNKNOWN_SERVER_ERROR,
   errorMessage: 'the response lacks this partition',
   baseOffset: -1,
+  recordErrors: [],
 }
 
 export const produceBatch = async (

@@ -16,7 +16,7 @@ export interface Position {
   readonly topic: string
   readonly partition: number
   leaderId: number
-  /** The next offset to read. */
+  /** The next offset to read, or OFFSET_OF.EARLIEST or LATEST until a leader has told that offset. */
   offset: number
   /**
    * The offset at which to stop reading, if the `stopsAtEnd` option is set. For example, it may be the partition's end
@@ -51,7 +51,9 @@ interface ReaderOptions {
    * headers.
    */
   readonly headers?: boolean
-  /** Called with a message for the user if records were deleted before the reader could fetch them. */
+  /** Where reading goes on if a partition ends before its position: OFFSET_OF.EARLIEST or LATEST. By default it fails. */
+  readonly resetsTo?: number | undefined
+  /** Called with a message for the user if the reader has to move a position. */
   onNote?(text: string): void
 }
 
@@ -69,6 +71,9 @@ export class TopicReader {
   readonly #counts = new Map<string, number>()
   /** The partitions that the last `read` could not fetch. */
   #failures = new Map<Position, Error>()
+  /** The number of the last `read` that has got records of a partition. */
+  readonly #servedAt = new WeakMap<Position, number>()
+  #reads = 0
 
   constructor(client: Client, positions: readonly Position[], options: ReaderOptions) {
     this.#client = client
@@ -92,7 +97,7 @@ export class TopicReader {
 
   /**
    * Fetches from the leaders of the partitions, and waits up to half a second for records. The caller must advance the
-   * offsets in `positions` past the returned records. This method changes an offset only to skip deleted records.
+   * offsets in `positions` past the returned records. This method changes an offset only if it is not in the log.
    *
    * @param stopsAtEnd if true, nothing from a partition's `end` on is returned. Partitions that have reached it are not
    *   fetched, so that their newer records do not take up room in the response
@@ -106,9 +111,16 @@ export class TopicReader {
     for (const position of this.positions)
       position.leaderId = this.#watch.leaders.leaderIdOf(position) ?? position.leaderId
     const unfinished = this.positions.filter(({ offset, end }) => !stopsAtEnd || offset < end)
+    // A response has room for only some partitions, so those that have waited longest come first.
+    const servedAt = (position: Position) => this.#servedAt.get(position) ?? -1
+    unfinished.sort((one, other) => servedAt(one) - servedAt(other))
     const byLeader = [...Map.groupBy(unfinished, ({ leaderId }) => leaderId).values()]
+    // An idle leader must not hold up the backlog of another.
+    const isBusy = byLeader.length > 1 && unfinished.some((position) => servedAt(position) === this.#reads)
+    const limits = isBusy ? { ...LIMITS, maxWaitMs: 0 } : LIMITS
+    this.#reads++
     const fetched = await Promise.all(
-      byLeader.map((led) => this.#fetch(led, stopsAtEnd).catch((error) => this.#fail(led, error))),
+      byLeader.map((led) => this.#fetch(led, stopsAtEnd, limits).catch((error) => this.#fail(led, error))),
     )
     if (![...failed.keys()].some((position) => this.#failures.has(position))) this.#retries.progressed()
     return fetched.flat()
@@ -151,10 +163,11 @@ export class TopicReader {
     }
   }
 
-  async #fetch(positions: readonly Position[], stopsAtEnd: boolean): Promise<Fetched[]> {
+  async #fetch(positions: readonly Position[], stopsAtEnd: boolean, limits: typeof LIMITS): Promise<Fetched[]> {
     const leader = await leaderOf(this.#client, positions[0]!)
+    for (const one of positions) if (one.offset < 0) one.offset = await this.#offsetAt(one, one.offset)
     const { isolationLevel } = this.#options
-    const { partitions } = await fetchPartitions(leader, positions, { ...LIMITS, isolationLevel })
+    const { partitions } = await fetchPartitions(leader, positions, { ...limits, isolationLevel })
     const byKey = new Map(positions.map((position) => [partitionKey(position), position]))
     const fetched = partitions.map((answer) => {
       const position = byKey.get(partitionKey(answer))!
@@ -164,24 +177,39 @@ export class TopicReader {
     return (await Promise.all(fetched)).flat()
   }
 
+  async #offsetAt(position: Position, timestamp: number): Promise<number> {
+    const found = await offsetsAt(this.#client, [position], timestamp, this.#options.isolationLevel)
+    return found.get(partitionKey(position))!.offset
+  }
+
+  async #moveIntoLog(position: Position): Promise<void> {
+    const { resetsTo, onNote } = this.#options
+    const { offset } = position
+    const first = await this.#offsetAt(position, OFFSET_OF.EARLIEST)
+    if (first > offset) position.offset = first
+    else if (resetsTo !== undefined) position.offset = await this.#offsetAt(position, resetsTo)
+    else check(ErrorCode.OFFSET_OUT_OF_RANGE, positionText(position), BEYOND_THE_END)
+    onNote?.(movedText(position, offset))
+  }
+
   async #fetched(position: Position, answer: FetchedPartition, end: number): Promise<Fetched[]> {
     const { errorCode } = answer
-    const where = partitionText(position)
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-      const first = await offsetsAt(this.#client, [position], OFFSET_OF.EARLIEST)
-      const [start] = [...first.values()]
-      if (start !== undefined && start.offset > position.offset) {
-        this.#options.onNote?.(`${where}: records before offset ${start.offset} were deleted; continuing from there.`)
-        position.offset = start.offset
-        return []
-      }
-      check(errorCode, positionText(position), BEYOND_THE_END)
+      await this.#moveIntoLog(position)
+      return []
     }
+    if (answer.batches.length > 0) this.#servedAt.set(position, this.#reads)
     check(errorCode, positionText(position))
     const next = answer.batches.reduce((most, { batch }) => Math.max(most, batch.nextOffset), position.offset)
     return [{ position, next: Math.min(next, end), records: decode(answer, position.offset, end, this.#options) }]
   }
 }
+
+/** Says why reading goes on at a position, and not at the offset `wanted`. */
+export const movedText = (position: Position, wanted: number): string =>
+  position.offset > wanted
+    ? `${partitionText(position)}: records before offset ${position.offset} were deleted; continuing from there.`
+    : `${partitionText(position)} ends before offset ${wanted}; continuing from offset ${position.offset}.`
 
 /** Decodes the fetched records of one partition. Its batches may begin before `from`, and reach past `end`. */
 function* decode(

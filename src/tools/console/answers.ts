@@ -306,6 +306,7 @@ export const Latest = object({
   keys: doc(integer, 'The live keys so far. A key counts once for each of its partitions.'),
   keyless: doc(integer, 'Records without a key.'),
   split: doc(integer, 'When nothing remains: the keys that are live in several partitions.'),
+  heldBack: doc(list(text), 'When nothing remains: the open transactions behind which newer records may lie.'),
 })
 export type Latest = TypeOf<typeof Latest>
 

@@ -82,8 +82,8 @@ t.test('whichever requests fail, order holds, and an error states a true count',
     const { code, stderr } = await runCommand(['produce', 'a', '--acks', acks, '-b', broker.bootstrapServers], input)
     const { count, wrong } = await stored(broker.bootstrapServers, 'a')
     t.strictSame(wrong, [], title)
-    // The injected error can hit a single record, or a batch that may be stored already. Neither can be split.
-    const cannotSplit = stderr.includes('MESSAGE_TOO_LARGE')
+    // The injected error can hit a single record, or a batch that is stored already. Neither can be split.
+    const cannotSplit = /MESSAGE_TOO_LARGE|OUT_OF_ORDER/.test(stderr) && faults.includes('MESSAGE_TOO_LARGE')
     if (code === 0 || (acks === 'all' && !cannotSplit)) {
       t.strictSame([code, count], [0, lines], `${title} ${stderr}`)
       continue

@@ -2,16 +2,12 @@ import { PassThrough } from 'node:stream'
 import t, { type Test } from 'tap'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
-import { start, valuesOf } from '../../tools/controls/setup.ts'
+import { valuesOf } from '../../tools/controls/setup.ts'
 import { until } from '../../until.ts'
 import { runCommand } from './command.ts'
+import { brokerFor } from './setup.ts'
 
-async function setUp(t: Test, config: Record<string, string> = {}) {
-  const { broker } = await start(t, { a: 1 }, { config })
-  const run = (line: string, input?: string | PassThrough) =>
-    runCommand([...line.split(' '), '--bootstrap-server', broker.bootstrapServers], input)
-  return { broker, faults: broker.faults, run, stored: async () => valuesOf(await broker.messages('a')) }
-}
+const setUp = (t: Test, config: Record<string, string> = {}) => brokerFor(t, { a: 1 }, { config })
 
 t.test('produce follows a leader that moves while the input is open, with any acks', async (t) => {
   await using cluster = await startCluster({ topics: { a: { partitions: 1, replicationFactor: 3 } } })
@@ -81,7 +77,10 @@ t.test('without a producer id, a batch is sent again only if it was refused', as
 t.test('with acks=0, a producer goes on after a refused batch, and exits with 1', async (t) => {
   const { run, stored } = await setUp(t, { 'message.max.bytes': '1000' })
   for (const command of ['produce a --acks 0', 'kafka-console-producer --topic a --request-required-acks 0'])
-    t.match(await run(command, `x\n${'-'.repeat(2000)}\ny\n`), { code: 1, stderr: /lost with acks=0: 1\./ })
+    t.match(await run(command, `x\n${'-'.repeat(2000)}\ny\n`), {
+      code: 1,
+      stderr: /Stored: lines 1 to 3, except line 2\./,
+    })
   t.same(await stored(), [...'xyxy'])
 })
 
@@ -104,12 +103,12 @@ t.test('consumers wait for the repair of a damaged range, and otherwise fail at 
     t.match(result, { code: 1, stdout: /^$/, stderr: /Topic a, partition 0, offset 1: .*CORRUPT_MESSAGE/ })
 })
 
-t.test('after a rebalance, a member without committed offsets neither skips nor repeats records', async (t) => {
+t.test('after a rebalance, a member whose commit was refused neither skips nor repeats records', async (t) => {
   const { broker, faults, run } = await setUp(t)
   const fetching = faults.delay('Fetch', 1).hit()
-  faults.error('OffsetCommit', 'REBALANCE_IN_PROGRESS', { times: 1 })
   const result = run('consume a --group g --max-messages 2')
   await fetching
+  faults.error('OffsetCommit', 'REBALANCE_IN_PROGRESS', { times: 1 })
   const joining = faults.error('JoinGroup', 'NOT_COORDINATOR')
   await broker.produce('a', [{ value: 'x' }])
   await joining.hit()
@@ -121,9 +120,9 @@ t.test('after a rebalance, a member without committed offsets neither skips nor 
 t.test('a member reads a partition that was added after its start, once it is assigned', async (t) => {
   const { broker, faults, run } = await setUp(t)
   const fetching = faults.delay('Fetch', 1).hit()
-  faults.error('OffsetCommit', 'REBALANCE_IN_PROGRESS', { times: 1 })
   const result = run('consume a --group g --from-beginning --max-messages 2')
   await fetching
+  faults.error('OffsetCommit', 'REBALANCE_IN_PROGRESS', { times: 1 })
   await run('topics alter a --partitions 2')
   await broker.produce(
     'a',

@@ -4,6 +4,7 @@ import type { ClientSecurity } from '../../../net/connector.ts'
 import { readPropertiesFile } from '../../../node/config/config.ts'
 import { clientSecurity } from '../../../node/connectors.ts'
 import type { ClientOptions } from '../../../tools/client/client.ts'
+import type { Properties } from './client-properties.ts'
 import { CommandError } from './command-error.ts'
 import { parseDuration } from './times.ts'
 
@@ -47,6 +48,8 @@ export const allowInternalOption = {
 export interface Bootstrap {
   readonly servers: string
   readonly security: ClientSecurity
+  /** The client properties, such as those of --command-config. */
+  readonly properties?: Properties
   /** The time limit for connecting and for each response. If it is undefined, the defaults of Client apply. */
   readonly timeoutMs: number | undefined
   readonly reach?: ClientOptions['reach']
@@ -62,9 +65,10 @@ export async function readBootstrap(args: Record<string, unknown>): Promise<void
   const { bootstrapServer: servers, commandConfig, timeout } = args
   if (typeof servers !== 'string') return
   const file = typeof commandConfig === 'string' ? commandConfig : undefined
-  const security = await clientSecurity(createSystem(), file === undefined ? {} : readPropertiesFile(file))
+  const properties = file === undefined ? {} : readPropertiesFile(file)
+  const security = await clientSecurity(createSystem(), properties)
   const reach = { servers: servers === defaultServers() ? undefined : servers, commandConfig: file }
-  args.bootstrapServer = { servers, security, reach, timeoutMs: timeoutOf(timeout) } satisfies Bootstrap
+  args.bootstrapServer = { servers, security, properties, reach, timeoutMs: timeoutOf(timeout) } satisfies Bootstrap
 }
 
 function timeoutOf(text: unknown): number | undefined {

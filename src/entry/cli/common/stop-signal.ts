@@ -2,6 +2,9 @@ import { constants } from 'node:os'
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
+/** One Ctrl+C can arrive twice, from the terminal and from npx. */
+const SAME_SIGNAL_MS = 300
+
 export interface StopSignal {
   /** The first signal received, if any. */
   readonly signal: NodeJS.Signals | undefined
@@ -11,11 +14,12 @@ export interface StopSignal {
 }
 
 /**
- * Catches the first termination signal instead of exiting, so that a command has time to leave its consumer group. A
- * second signal ends the process.
+ * Catches the first termination signal instead of exiting, so that a command has time to finish its work. A second
+ * signal ends the process, after a call of `onForced`.
  */
-export function stopSignal(): StopSignal {
+export function stopSignal(onForced?: () => void): StopSignal {
   let signal: NodeJS.Signals | undefined
+  let firstMs = 0
   let resolve: (value: undefined) => void
   const received = new Promise<undefined>((settle) => {
     resolve = settle
@@ -23,10 +27,22 @@ export function stopSignal(): StopSignal {
   const release = () => {
     for (const name of SIGNALS) process.off(name, receive)
   }
-  const receive = (name: NodeJS.Signals) => {
-    signal = name
+  const resend = () => {
     release()
-    resolve(undefined)
+    if (signal === undefined) return
+    // Set the exit code too, in case another module's listener catches the signal and the process ends normally.
+    process.exitCode = 128 + constants.signals[signal]
+    process.kill(process.pid, signal)
+  }
+  const receive = (name: NodeJS.Signals) => {
+    if (signal === undefined) {
+      signal = name
+      firstMs = performance.now()
+      resolve(undefined)
+    } else if (name !== signal || performance.now() - firstMs >= SAME_SIGNAL_MS) {
+      onForced?.()
+      resend()
+    }
   }
   for (const name of SIGNALS) process.on(name, receive)
   return {
@@ -34,12 +50,6 @@ export function stopSignal(): StopSignal {
       return signal
     },
     received,
-    resend() {
-      release()
-      if (signal === undefined) return
-      // Set the exit code too, in case another module's listener catches the signal and the process ends normally.
-      process.exitCode = 128 + constants.signals[signal]
-      process.kill(process.pid, signal)
-    },
+    resend,
   }
 }

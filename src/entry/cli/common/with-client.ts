@@ -24,9 +24,9 @@ const watches = new WeakMap<Client, ControllerWatch>()
 
 /** Runs `use` with a connected client, and closes the client even if `use` fails. */
 export async function withClient<T>(
-  { servers, security, timeoutMs, reach, retry, slabs }: Bootstrap,
+  { servers, security, properties, timeoutMs, reach, retry, slabs }: Bootstrap,
   use: (client: Client) => Promise<T>,
-  clientId = CLI_CLIENT_ID,
+  clientId = properties?.['client.id'] ?? CLI_CLIENT_ID,
 ): Promise<T> {
   const addresses = parseServers(servers)
   const closedHint = security.login === undefined ? SASL_HINT : undefined

@@ -11,7 +11,7 @@ import { type Position, TopicReader } from '../../../tools/client/topic-reader.t
 import { CommandError } from '../common/command-error.ts'
 import { stopSignal } from '../common/stop-signal.ts'
 import type { Printer } from './consume-printer.ts'
-import { type Range, startPositions } from './consume-range.ts'
+import { printNote, type Range, startPositions } from './consume-range.ts'
 
 /** How long a group member that has no assigned partitions sleeps before it checks for a rebalance again. */
 const IDLE_MS = 200
@@ -58,7 +58,6 @@ export async function consumeInGroup(
   if (type === 'share') return consumeInShareGroup(client, range, printer, options)
   const member = new GroupConsumer(client, group, [...new Set(topics)])
   const stop = stopSignal()
-  const commit = (offsets: readonly Position[]) => member.commit(commits ? offsets : [])
   let isWarned = false
   let positions: readonly Position[] = []
   try {
@@ -72,22 +71,36 @@ export async function consumeInGroup(
         isWarned = true
         process.stderr.write(`${startIgnored(client, group, continued.topic)}\n`)
       }
-      await commit(keepPositions(positions, committed))
+      const commit = committer(member, commits, committed)
+      keepPositions(positions, committed)
       beginNewPartitions(committed, atStart)
       positions = await startPositions(client, partitions, range, committed)
+      // Without an offset, the next run would skip what is written until then.
+      await commit(positions)
       const reader = new TopicReader(client, positions, readerOptions(range))
+      printer.endIdleness()
       while (!member.mustRejoin && stop.signal === undefined) {
-        if (printer.isDone(reader)) return
-        const before = positions.map(({ offset }) => offset)
-        const moved = () => positions.filter(({ offset }, index) => offset !== before[index])
-        if (positions.length === 0) await client.pause(IDLE_MS)
-        else await printer.print(reader).finally(() => commit(moved()))
+        const isDone = printer.isDone(reader)
+        if (isDone && !(printer.left > 0 && (await member.mayGetMore()))) return
+        await (isDone || positions.length === 0
+          ? client.pause(IDLE_MS)
+          : printer.print(reader).finally(() => commit(positions)))
       }
     }
   } finally {
     await member.leave()
     printer.summarize()
     stop.resend()
+  }
+}
+
+/** Returns a function that commits the positions which differ from the group's offsets. */
+function committer(member: GroupConsumer, commits: boolean, committed: ReadonlyMap<string, number | undefined>) {
+  const stored = new Map(committed)
+  return async (positions: readonly Position[]): Promise<void> => {
+    const moved = positions.filter((one) => one.offset >= 0 && one.offset !== stored.get(partitionKey(one)))
+    for (const one of moved) stored.set(partitionKey(one), one.offset)
+    if (commits) await member.commit(moved)
   }
 }
 
@@ -99,13 +112,13 @@ function beginNewPartitions(committed: Map<string, number | undefined>, known: R
 /**
  * Lets a member go on where it was in the partitions that it keeps after a rebalance. The group may have refused the last
  * commit, or may have no offset, in which case a new start at the end would skip records. Raises the offsets in
- * `committed`, and returns the positions that were ahead of them.
+ * `committed`.
  */
-function keepPositions(positions: readonly Position[], committed: Map<string, number | undefined>): Position[] {
-  const kept = positions.filter((one) => committed.has(partitionKey(one)))
-  const ahead = kept.filter((one) => one.offset > (committed.get(partitionKey(one)) ?? -1))
-  for (const one of ahead) committed.set(partitionKey(one), one.offset)
-  return ahead
+function keepPositions(positions: readonly Position[], committed: Map<string, number | undefined>): void {
+  for (const one of positions) {
+    const key = partitionKey(one)
+    if (committed.has(key) && one.offset > (committed.get(key) ?? -1)) committed.set(key, one.offset)
+  }
 }
 
 /**
@@ -136,10 +149,7 @@ async function consumeInShareGroup(client: Client, range: Range, printer: Printe
   }
 }
 
-export const readerOptions = ({ isolationLevel }: Range) => ({
-  isolationLevel,
-  onNote: (text: string) => void process.stderr.write(`${text}\n`),
-})
+export const readerOptions = ({ isolationLevel, resetsTo }: Range) => ({ isolationLevel, resetsTo, onNote: printNote })
 
 const startIgnored = ({ commands }: Client, group: string, topic: string): string =>
   `Group ${group} has offsets in ${topic} and continues from them. To read from elsewhere, move them first: ` +

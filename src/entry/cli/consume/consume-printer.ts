@@ -51,6 +51,11 @@ export class Printer {
     return this.#printed - before
   }
 
+  /** The time of a rebalance is not idle time, since the new partitions have not been asked yet. */
+  endIdleness(): void {
+    this.#idleSinceMs = undefined
+  }
+
   isDone(reader: Pick<TopicReader, 'isAtEnd' | 'ensureAllRead'>): boolean {
     const nowMs = performance.now()
     this.#idleSinceMs ??= nowMs

@@ -1,5 +1,6 @@
 import type { Argv } from 'yargs'
 import { Serdes } from '../../../tools/records/serdes.ts'
+import { consumerSettings } from '../common/client-properties.ts'
 import { type ArgumentsOf, command } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
 import { bootstrapServer } from '../common/options.ts'
@@ -111,10 +112,21 @@ const consumeOptions = (yargs: Argv) =>
 export const consumeCommand = command('consume [topics..]', 'print records, one per line', consumeOptions, printRecords)
 
 async function printRecords(args: ConsumeArguments): Promise<void> {
+  const { properties = {} } = args.bootstrapServer
+  const { readCommitted, commits, reset } = consumerSettings(
+    properties,
+    args.readCommitted ? 'read_committed' : undefined,
+  )
+  // The file may be an application's, whose offsets a look must not move.
+  if (properties['group.id'] && args.group === undefined)
+    throw new CommandError(
+      `--command-config has group.id=${properties['group.id']}. To join that group and commit its offsets, give --group; otherwise remove the property.`,
+    )
   const options = {
     ...args,
+    fromBeginning: args.fromBeginning || (reset === 'earliest' && args.timestamp === undefined),
     exit: args.exit || args.latest || args.until !== undefined,
-    readCommitted: args.readCommitted || args.latest,
+    readCommitted: readCommitted || args.latest,
   }
   const range = rangeOf(options)
   const { topics, partition, group } = options
@@ -139,7 +151,7 @@ async function printRecords(args: ConsumeArguments): Promise<void> {
   await withClient(options.bootstrapServer, (client) =>
     group === undefined
       ? (options.latest ? consumeLatest : consume)(client, range, printer, namesOf(topics, partition))
-      : consumeInGroup(client, range, printer, { topics, group, commits: true, isStartNamed: isStartNamed(options) }),
+      : consumeInGroup(client, range, printer, { topics, group, commits, isStartNamed: isStartNamed(args) }),
   )
   decoder?.finish()
 }

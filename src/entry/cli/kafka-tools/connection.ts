@@ -2,9 +2,9 @@ import { createSystem } from '../../../base/system/create-system.ts'
 import { readPropertiesFile } from '../../../node/config/config.ts'
 import { clientSecurity } from '../../../node/connectors.ts'
 import type { Client } from '../../../tools/client/client.ts'
-import { CommandError } from '../common/command-error.ts'
+import { integerProperty, type Properties } from '../common/client-properties.ts'
 import { withClient } from '../common/with-client.ts'
-import { type CommandLine, isInteger } from './command-line.ts'
+import type { CommandLine } from './command-line.ts'
 import { printError } from './tool.ts'
 
 /** The default of `default.api.timeout.ms` and `max.block.ms` in the Java client. */
@@ -14,8 +14,6 @@ export const PATIENCE_MS = 60_000
  * prefix.
  */
 const LISTENER_NAME = /^[\w%.-]*:\/\//
-
-export type Properties = Readonly<Record<string, string>>
 
 export const CONNECTION_OPTIONS = {
   'bootstrap-server SERVERS': 'host:port of one or more brokers, comma-separated',
@@ -29,13 +27,6 @@ export const NO_BOOTSTRAP_CONTROLLER = {
 export function fileProperties(line: CommandLine, option = 'command-config'): Properties {
   const file = line.text(option)
   return file === undefined ? {} : readPropertiesFile(file)
-}
-
-export function integerProperty(properties: Properties, key: string): number | undefined {
-  const text = properties[key]?.trim()
-  if (text === undefined) return undefined
-  if (!isInteger(text)) throw new CommandError(`Invalid value ${text} for configuration ${key}: Not a number`)
-  return Number(text)
 }
 
 interface ConnectOptions {
@@ -69,11 +60,12 @@ export async function connected<T>(
   const bootstrap = {
     servers: servers.join(),
     security: await clientSecurity(createSystem(), properties),
+    properties,
     timeoutMs: integerProperty(properties, 'request.timeout.ms'),
     retry: {
       forMs,
       onFirst: (reason: string) => printError(`Waiting up to ${forMs / 1000} s for a broker: ${reason}`),
     },
   }
-  return withClient(bootstrap, use, properties['client.id'])
+  return withClient(bootstrap, use)
 }

@@ -1,15 +1,16 @@
 import type { Client } from '../../../tools/client/client.ts'
 import { awaitTopic } from '../../../tools/client/missing-topic.ts'
-import { ISOLATION } from '../../../tools/client/offsets.ts'
+import { ISOLATION, OFFSET_OF } from '../../../tools/client/offsets.ts'
 import { retrying } from '../../../tools/client/retry.ts'
+import { consumerSettings, isTrue, type Properties } from '../common/client-properties.ts'
 import { CommandError } from '../common/command-error.ts'
 import { stopSignal } from '../common/stop-signal.ts'
 import { consume, consumeInGroup, namesOf } from '../consume/consume-loops.ts'
 import { Printer } from '../consume/consume-printer.ts'
 import type { Range } from '../consume/consume-range.ts'
 import { type CommandLine, UsageError } from './command-line.ts'
-import { CONNECTION_OPTIONS, connected, type Properties } from './connection.ts'
-import { isTrue, printDeprecations, propertiesOf } from './console-options.ts'
+import { CONNECTION_OPTIONS, connected } from './connection.ts'
+import { printDeprecations, propertiesOf } from './console-options.ts'
 import { topicMatcher } from './java.ts'
 import { messageFormatter } from './message-formatter.ts'
 import { printError, type Tool } from './tool.ts'
@@ -52,8 +53,11 @@ export const tool: Tool = {
     checkUsage(line)
     printDeprecations(line, 'Option', DEPRECATED)
     const properties = { 'client.id': 'console-consumer', ...propertiesOf(line, 'command-config', 'command-property') }
-    const [group, range, printer] = [groupOf(line, properties), rangeOf(line, properties), printerOf(line)]
-    await connected(line, (client) => read(client, line, { properties, group, range, printer }), { properties })
+    const { commits, ...settings } = consumerSettings(properties, line.text('isolation-level'))
+    const [group, range, printer] = [groupOf(line, properties), rangeOf(line, settings), printerOf(line)]
+    await connected(line, (client) => read(client, line, { properties, group, commits, range, printer }), {
+      properties,
+    })
     return true
   },
 }
@@ -83,24 +87,23 @@ function groupOf(line: CommandLine, properties: Properties): string | undefined 
   return group
 }
 
-function rangeOf(line: CommandLine, properties: Properties): Range {
-  const level = line.text('isolation-level') ?? properties['isolation.level'] ?? 'read_uncommitted'
-  if (level !== 'read_committed' && level !== 'read_uncommitted')
-    throw new CommandError(
-      `Invalid value ${level} for configuration isolation.level: choose read_committed or read_uncommitted.`,
-    )
-  const isolationLevel = level === 'read_committed' ? ISOLATION.READ_COMMITTED : ISOLATION.READ_UNCOMMITTED
-  return { start: startOf(line, properties['auto.offset.reset']), untilMs: undefined, isolationLevel }
+function rangeOf(
+  line: CommandLine,
+  { readCommitted, reset }: { readCommitted: boolean; reset: string | undefined },
+): Range {
+  return {
+    start: startOf(line, reset),
+    untilMs: undefined,
+    isolationLevel: readCommitted ? ISOLATION.READ_COMMITTED : ISOLATION.READ_UNCOMMITTED,
+    stopsAtEnd: false,
+    resetsTo: line.has('from-beginning') || reset === 'earliest' ? OFFSET_OF.EARLIEST : OFFSET_OF.LATEST,
+  }
 }
 
 function startOf(line: CommandLine, reset: string | undefined): Range['start'] {
   if (line.has('from-beginning') && (reset ?? 'earliest') !== 'earliest')
     throw new CommandError(
       `Can't simultaneously specify --from-beginning and 'auto.offset.reset=${reset}', please remove one option`,
-    )
-  if (reset !== undefined && reset !== 'earliest' && reset !== 'latest')
-    throw new CommandError(
-      `Odradek does not support auto.offset.reset=${reset} in this tool: choose earliest or latest.`,
     )
   const text = line.text('offset') ?? (line.has('from-beginning') ? 'earliest' : (reset ?? 'latest'))
   if (/^earliest$/i.test(text)) return { kind: 'beginning' }
@@ -135,17 +138,20 @@ function printerOf(line: CommandLine): Printer {
 interface Reading {
   readonly properties: Properties
   readonly group: string | undefined
+  readonly commits: boolean
   readonly range: Range
   readonly printer: Printer
 }
 
-async function read(client: Client, line: CommandLine, { properties, group, range, printer }: Reading): Promise<void> {
+async function read(
+  client: Client,
+  line: CommandLine,
+  { properties, group, commits, range, printer }: Reading,
+): Promise<void> {
   const topics = await awaitTopics(client, line, isTrue(properties['allow.auto.create.topics'] ?? 'true'))
   if (topics.length === 0) return printer.summarize()
-  if (group !== undefined) {
-    const commits = isTrue(properties['enable.auto.commit'] ?? 'true')
+  if (group !== undefined)
     return consumeInGroup(client, range, printer, { topics, group, commits, isStartNamed: false })
-  }
   const stop = stopSignal()
   try {
     const signal = stop.received.then(() => printer.summarize())

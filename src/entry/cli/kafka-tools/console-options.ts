@@ -1,5 +1,6 @@
+import type { Properties } from '../common/client-properties.ts'
 import type { CommandLine } from './command-line.ts'
-import { fileProperties, type Properties } from './connection.ts'
+import { fileProperties } from './connection.ts'
 import { print } from './tool.ts'
 
 /**
@@ -13,8 +14,6 @@ export function propertiesOf(line: CommandLine, fileOption: string, pairOption: 
   })
   return { ...fileProperties(line, fileOption), ...Object.fromEntries(pairs) }
 }
-
-export const isTrue = (text: string | undefined): boolean => text?.trim().toLowerCase() === 'true'
 
 /** Prints Apache Kafka's deprecation warning for each deprecated option name that the command line uses. */
 export function printDeprecations(line: CommandLine, prefix: string, deprecated: Readonly<Record<string, string>>) {

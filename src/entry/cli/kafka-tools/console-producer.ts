@@ -1,32 +1,27 @@
-import { BATCH_BYTES } from '../../../tools/client/batch-sender.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { guardInternalTopics } from '../../../tools/client/internal-topics.ts'
+import { SMALL_BATCH_BYTES } from '../../../tools/client/leader-link.ts'
 import { awaitTopic } from '../../../tools/client/missing-topic.ts'
-import { ACKS, ACKS_BY_NAME, CODECS } from '../../../tools/client/produce.ts'
-import { RecordProducer } from '../../../tools/client/record-producer.ts'
+import type { RecordProducer } from '../../../tools/client/record-producer.ts'
+import { integerProperty, type Properties, producerSettings } from '../common/client-properties.ts'
 import { CommandError } from '../common/command-error.ts'
 import { linesOf } from '../produce/lines.ts'
 import { withPauses } from '../produce/produce-input.ts'
+import { runProducer } from '../produce/producer-run.ts'
 import type { CommandLine } from './command-line.ts'
-import {
-  ALLOW_INTERNAL_OPTION,
-  CONNECTION_OPTIONS,
-  connected,
-  integerProperty,
-  PATIENCE_MS,
-  type Properties,
-} from './connection.ts'
-import { isTrue, printDeprecations, propertiesOf } from './console-options.ts'
+import { ALLOW_INTERNAL_OPTION, CONNECTION_OPTIONS, connected, PATIENCE_MS } from './connection.ts'
+import { printDeprecations, propertiesOf } from './console-options.ts'
 import { lineReader } from './line-reader.ts'
-import { printError, type Tool } from './tool.ts'
+import type { Tool } from './tool.ts'
 
 const LINGER_MS = 1000
+/** The default of the Java client. */
+const DELIVERY_TIMEOUT_MS = 120_000
 const DEPRECATED = {
   'producer-property': 'command-property',
   'producer.config': 'command-config',
   property: 'reader-property',
 }
-const JAVA_ACKS = { ...ACKS_BY_NAME, '-1': ACKS.ALL }
 const TUNING = [
   'batch-size',
   'max-memory-bytes',
@@ -68,75 +63,67 @@ export const tool: Tool = {
       ...(timeout !== undefined && { 'request.timeout.ms': timeout }),
     }
     const patienceMs = line.integer('max-block-ms') ?? integerProperty(properties, 'max.block.ms') ?? PATIENCE_MS
-    const settings = { properties, patienceMs }
-    await connected(line, (client) => produce(client, line, topic, settings), settings)
+    const options = producerOptions(line, properties)
+    const run = (client: Client) =>
+      runProducer(client, {
+        ...options,
+        prepare: async () => guardInternalTopics('produce', [topic], options),
+        feed: feeder(client, line, topic, { properties, patienceMs }),
+      })
+    await connected(line, run, { properties, patienceMs })
     return true
   },
 }
 
-function choice<T>(values: Readonly<Record<string, T>>, key: string, name: string): T {
-  if (Object.hasOwn(values, name)) return values[name]!
-  throw new CommandError(
-    `Invalid value ${name} for configuration ${key}: choose one of ${Object.keys(values).join(', ')}.`,
-  )
-}
-
 function producerOptions(line: CommandLine, properties: Properties) {
+  // Apache Kafka's tool overwrites compression.type, also without this option.
+  const codec = line.has('compression-codec') ? line.text('compression-codec') || 'gzip' : 'none'
+  const settings = producerSettings(properties, line.text('request-required-acks'), codec)
   return {
-    acks: choice(JAVA_ACKS, 'acks', line.text('request-required-acks') ?? properties.acks ?? 'all'),
-    codec: choice(
-      CODECS,
-      'compression.type',
-      line.has('compression-codec') ? line.text('compression-codec') || 'gzip' : 'none',
-    ),
-    isIdempotent: isTrue(properties['enable.idempotence'] ?? 'true'),
+    ...settings,
+    retryForMs: settings.retryForMs ?? DELIVERY_TIMEOUT_MS,
+    stickyBytes: integerProperty(properties, 'batch.size') ?? SMALL_BATCH_BYTES,
     allowInternal: line.has('allow-internal'),
+    sendsBeforeError: true,
   }
 }
 
-async function produce(
+function feeder(
   client: Client,
   line: CommandLine,
   name: string,
   { properties, patienceMs }: { properties: Properties; patienceMs: number },
-): Promise<void> {
-  const options = producerOptions(line, properties)
-  guardInternalTopics('produce', [name], options)
+): (producer: RecordProducer, stop: AbortSignal) => Promise<void> {
   const read = lineReader(propertiesOf(line, 'reader-config', 'reader-property'))
-  const producer = new RecordProducer(client, { ...options, isSticky: true, onUnconfirmed: printError })
   const isTyped = process.stdin.isTTY && process.stdout.isTTY
+  const lingerMs = isTyped ? 0 : (line.integer('timeout') ?? integerProperty(properties, 'linger.ms') ?? LINGER_MS)
   const isSync = line.has('sync')
-  let isBusy = false
   // Like a Java producer, wait for the topic, and create it again if it has been deleted while the input paused.
-  const ensureTopic = async (): Promise<void> => {
+  const ensureTopic = async (producer: RecordProducer): Promise<void> => {
     const topic = await awaitTopic(client, name, { patienceMs, create: true })
     if (topic === undefined) throw new CommandError(`Topic ${name} not present in metadata after ${patienceMs} ms.`)
     if (producer.partitionCount(name) !== topic.partitions.length) await producer.open(name)
   }
   const prompt = () => isTyped && process.stdout.write('>')
-  try {
+  let lineNumber = 0
+  const addAll = async (producer: RecordProducer, lines: readonly Buffer[]): Promise<void> => {
+    for (const text of lines) {
+      producer.add(name, read(text), ++lineNumber)
+      if (isSync) await producer.flush()
+      else if (producer.isFull) await producer.send()
+      prompt()
+    }
+  }
+  return async (producer, stop) => {
+    let isBusy = false
     prompt()
-    for await (const lines of withPauses(
-      linesOf(process.stdin),
-      isTyped ? 0 : (line.integer('timeout') ?? LINGER_MS),
-    )) {
-      if (lines === undefined) await producer.flush()
+    for await (const lines of withPauses(linesOf(process.stdin, stop), lingerMs)) {
+      if (lines === undefined) await producer.send()
       isBusy &&= lines !== undefined
       if (!lines?.length) continue
-      if (!isBusy) await ensureTopic()
+      if (!isBusy) await ensureTopic(producer)
       isBusy = !isSync
-      for (const text of lines) {
-        producer.add(name, read(text))
-        if (isSync) await producer.flush()
-        else if (producer.heldBytes >= BATCH_BYTES) await producer.send()
-        prompt()
-      }
+      await addAll(producer, lines)
     }
-  } finally {
-    // Close standard input, or a pending read would keep the process alive. Then flush, so that even after an invalid
-    // line, the records read so far are sent. Apache Kafka's tool does the same.
-    process.stdin.destroy()
-    await producer.flush()
   }
-  await producer.finish()
 }

@@ -1,7 +1,6 @@
 import type { NewRecord } from '../../../tools/records/record-json.ts'
+import { isTrue, type Properties } from '../common/client-properties.ts'
 import { CommandError } from '../common/command-error.ts'
-import type { Properties } from './connection.ts'
-import { isTrue } from './console-options.ts'
 
 /**
  * Returns a function that turns an input line into a record. `properties` takes the same settings as Apache Kafka's

@@ -1,8 +1,7 @@
 import type { FetchedRecord } from '../../../tools/client/topic-reader.ts'
+import { isTrue, type Properties } from '../common/client-properties.ts'
 import { CommandError } from '../common/command-error.ts'
 import type { RecordFormat } from '../consume/consume-output.ts'
-import type { Properties } from './connection.ts'
-import { isTrue } from './console-options.ts'
 
 type Part = Buffer | string
 type Field = (record: FetchedRecord, source: { readonly partition: number }) => Part[]

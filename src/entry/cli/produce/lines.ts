@@ -1,5 +1,7 @@
+import type { Readable } from 'node:stream'
 import { markedEncoding, textDecoder } from '../../../base/text-file.ts'
 import { CommandError } from '../common/command-error.ts'
+import { warn } from '../common/progress.ts'
 
 const LF = 0x0a
 const CR = 0x0d
@@ -10,14 +12,18 @@ export const MAX_RECORD_BYTES: number = 100 * 1024 * 1024
  */
 const FIRST_LINE_BYTES = 16 * 1024 * 1024
 
+/** The reason with which a signal stops the reading. */
+export const INTERRUPTED = 'interrupted'
+
 type Chunks = AsyncIterable<Buffer>
 
 /**
  * Splits standard input into lines, without their line ends (LF or CRLF; CR if the input has no LF). A byte-order mark
  * is stripped, and UTF-16 is converted to UTF-8. Other bytes pass through unchanged.
+ * @param stop ends the reading after the whole lines that have been taken from the operating system
  * @throws CommandError for an overlong line, and for invalid UTF-16
  */
-export async function* linesOf(stream: Chunks): AsyncGenerator<Buffer[], void, void> {
+export async function* linesOf(stream: Readable, stop: AbortSignal): AsyncGenerator<Buffer[], void, void> {
   let lineEnd: number | undefined
   let held: Buffer[] = []
   let heldBytes = 0
@@ -29,14 +35,33 @@ export async function* linesOf(stream: Chunks): AsyncGenerator<Buffer[], void, v
     heldBytes = rest.length
     return lines
   }
-  for await (const chunk of withoutMark(stream)) {
+  for await (const chunk of withoutMark(chunksUntil(stream, stop), stop)) {
     held.push(chunk)
     heldBytes += chunk.length
     if (chunk.includes(lineEnd ?? LF) || (lineEnd === undefined && heldBytes > FIRST_LINE_BYTES)) yield take()
     if (heldBytes > MAX_RECORD_BYTES) throw unreadable('a line is longer than 100 MiB, which no broker accepts')
   }
   const lines = take()
-  yield heldBytes > 0 ? [...lines, ...held] : lines
+  if (stop.aborted && heldBytes > 0 && stop.reason === INTERRUPTED)
+    warn('the last line is left out, since its end had not been read.')
+  yield heldBytes > 0 && !stop.aborted ? [...lines, ...held] : lines
+}
+
+async function* chunksUntil(stream: Readable, stop: AbortSignal): Chunks {
+  const rest: Buffer[] = []
+  const end = () => {
+    while (stream.readableLength > 0) rest.push(stream.read())
+    stream.destroy()
+  }
+  stop.addEventListener('abort', end)
+  try {
+    if (!stop.aborted) yield* stream
+  } catch (error) {
+    if (!stop.aborted) throw error
+  } finally {
+    stop.removeEventListener('abort', end)
+  }
+  yield* rest
 }
 
 function split(data: Buffer, lineEnd: number): { lines: Buffer[]; rest: Buffer } {
@@ -53,7 +78,7 @@ const unreadable = (reason: string) => new CommandError(`Standard input cannot b
 
 type Decode = (chunk: Buffer, isLast?: boolean) => Buffer
 
-async function* withoutMark(stream: Chunks): Chunks {
+async function* withoutMark(stream: Chunks, stop: AbortSignal): Chunks {
   let decode: Decode | undefined
   let start: Buffer = Buffer.alloc(0)
   for await (const chunk of stream) {
@@ -68,7 +93,8 @@ async function* withoutMark(stream: Chunks): Chunks {
     decode = decoderOf(start)
     yield decode(start)
   }
-  yield decode === undefined ? decoderOf(start)(start, true) : decode(Buffer.alloc(0), true)
+  const isLast = !stop.aborted
+  yield decode === undefined ? decoderOf(start)(start, isLast) : decode(Buffer.alloc(0), isLast)
 }
 
 function decoderOf(start: Buffer): Decode {

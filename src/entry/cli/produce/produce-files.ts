@@ -1,7 +1,7 @@
 import { access, constants, readFile, stat } from 'node:fs/promises'
-import type { PlacedRecord } from '../../../tools/records/record-file.ts'
 import { CommandError } from '../common/command-error.ts'
 import { MAX_RECORD_BYTES } from './lines.ts'
+import type { InputRecord } from './produce-input.ts'
 
 const refusal = (path: string) => (cause: NodeJS.ErrnoException) => {
   const problem = cause.code === 'ENOENT' ? 'there is no such file' : cause.message
@@ -19,15 +19,26 @@ async function checkFile(path: string): Promise<void> {
 export async function recordsOfFiles(
   paths: readonly string[],
   options: { readonly key: string | undefined; readonly tombstones: boolean },
-): Promise<AsyncIterable<PlacedRecord[]>> {
+): Promise<(stop: AbortSignal) => AsyncIterable<InputRecord[]>> {
   for (const path of paths) await checkFile(path).catch(refusal(path))
   const key = options.key === undefined ? null : Buffer.from(options.key)
-  async function* records() {
-    for (const place of paths) {
+  return async function* records(stop) {
+    for (const [at, place] of paths.entries()) {
+      if (stop.aborted) return
       const bytes = await readFile(place).catch(refusal(place))
       const value = bytes.length === 0 && options.tombstones ? null : bytes
-      yield [{ topic: undefined, partition: undefined, timestamp: undefined, key, value, headers: [], place }]
+      yield [
+        {
+          topic: undefined,
+          partition: undefined,
+          timestamp: undefined,
+          key,
+          value,
+          headers: [],
+          place,
+          number: at + 1,
+        },
+      ]
     }
   }
-  return records()
 }

@@ -4,15 +4,18 @@ import { CommandError } from '../common/command-error.ts'
 import { warn } from '../common/progress.ts'
 import { unescapedBytes } from '../escapes.ts'
 
+/** A record with the number of its line or file. */
+export type InputRecord = PlacedRecord & { readonly number: number }
+
 /** Turns the lines of standard input into records. */
 export interface LineParser {
   /**
    * Parses one input line, and adds the records that are now ready to be sent. If the line is invalid, throws an
    * ExpectedError whose message says which line it is.
    */
-  parse(line: Buffer, records: PlacedRecord[]): void
+  parse(line: Buffer, records: InputRecord[]): void
   /** Called at the end of the input. Returns any records that `parse` has not returned yet. */
-  finish(): readonly PlacedRecord[]
+  finish(): readonly InputRecord[]
 }
 
 const placeOf = (lineNumber: number): string => `standard input, line ${lineNumber}`
@@ -21,14 +24,14 @@ const placeOf = (lineNumber: number): string => `standard input, line ${lineNumb
 export class JsonLines implements LineParser {
   #lineNumber = 0
 
-  parse(line: Buffer, records: PlacedRecord[]): void {
+  parse(line: Buffer, records: InputRecord[]): void {
     const place = placeOf(++this.#lineNumber)
     if (!isUtf8(line)) throw new CommandError(`${place} is not UTF-8: save it as UTF-8.`)
     const record = parseRecordLine(line.toString(), place)
-    if (record !== undefined) records.push(record)
+    if (record !== undefined) records.push(Object.assign(record, { number: this.#lineNumber }))
   }
 
-  finish(): readonly PlacedRecord[] {
+  finish(): readonly InputRecord[] {
     return []
   }
 }
@@ -74,7 +77,7 @@ export class TextLines implements LineParser {
     this.#key = key === undefined ? null : Buffer.from(key)
   }
 
-  parse(line: Buffer, records: PlacedRecord[]): void {
+  parse(line: Buffer, records: InputRecord[]): void {
     if (++this.#lineNumber === 1) this.#lookAtFirst(line)
     if (this.#lineNumber <= SAMPLED_LINES && !this.#isBinary && line.includes(0)) {
       this.#isBinary = true
@@ -91,7 +94,7 @@ export class TextLines implements LineParser {
     records.push(this.#record(line))
   }
 
-  finish(): readonly PlacedRecord[] {
+  finish(): readonly InputRecord[] {
     if (this.#withoutKey > 1) warn(`${this.#withoutKey} records in all have no key.`)
     if (this.#lineNumber !== 1) return []
     if (this.#firstHasCarriageReturn) warn('the input is one line with a CR inside, and has become one record.')
@@ -107,15 +110,16 @@ export class TextLines implements LineParser {
       )
   }
 
-  #record(line: Buffer): PlacedRecord {
-    const place = placeOf(++this.#lastRecord)
+  #record(line: Buffer): InputRecord {
+    const number = ++this.#lastRecord
+    const place = placeOf(number)
     const at = this.#separator === undefined ? -1 : line.indexOf(this.#separator)
     if (this.#separator !== undefined && at < 0 && this.#withoutKey++ === 0)
       warn(`${place} lacks the key separator "${this.#options.keySeparator}", so its record has no key.`)
     const key = at < 0 ? this.#key : line.subarray(0, at)
     const rest = at < 0 ? line : line.subarray(at + this.#separator!.length)
     const value = rest.length === 0 && this.#options.hasTombstones ? null : rest
-    return { topic: undefined, partition: undefined, timestamp: undefined, key, value, headers: [], place }
+    return { topic: undefined, partition: undefined, timestamp: undefined, key, value, headers: [], place, number }
   }
 }
 

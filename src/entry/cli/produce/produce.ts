@@ -1,25 +1,23 @@
 import type { Argv } from 'yargs'
-import { ExpectedError } from '../../../../protocol/expected-error.ts'
-import type { Client } from '../../../tools/client/client.ts'
 import { ACKS_BY_NAME, CODECS } from '../../../tools/client/produce.ts'
-import { RecordProducer } from '../../../tools/client/record-producer.ts'
+import type { RecordProducer } from '../../../tools/client/record-producer.ts'
 import { parseTopicPartitions } from '../../../tools/client/topic-partitions.ts'
 import type { PlacedRecord } from '../../../tools/records/record-file.ts'
 import { partitionOf, statedOf } from '../../../tools/records/stated-formats.ts'
+import { producerSettings } from '../common/client-properties.ts'
 import { type ArgumentsOf, command } from '../common/command.ts'
 import { CommandError } from '../common/command-error.ts'
 import { allowInternalOption, bootstrapServer, keyValue } from '../common/options.ts'
-import { progress, warn } from '../common/progress.ts'
-import { messageOf, withClient } from '../common/with-client.ts'
+import { progress } from '../common/progress.ts'
+import { withClient } from '../common/with-client.ts'
 import { formatsOption, statedFormatsOf } from '../formats-option.ts'
 import { registryOptions } from '../registry-options.ts'
 import { linesOf } from './lines.ts'
 import { RecordEncoder } from './produce-encode.ts'
 import { recordsOfFiles } from './produce-files.ts'
-import { JsonLines, type LineParser, TextLines, withPauses } from './produce-input.ts'
+import { type InputRecord, JsonLines, type LineParser, TextLines, withPauses } from './produce-input.ts'
+import { runProducer } from './producer-run.ts'
 
-/** Records from text input are buffered, and are sent once the buffer holds this many bytes. */
-const HELD_TEXT_BYTES = 2 * 1024 * 1024
 /**
  * With --json, a subject or a format, records are buffered up to this many bytes, so that invalid input is found before
  * anything is sent. If input arrives slowly, records are sent sooner (see LINGER_MS).
@@ -77,13 +75,13 @@ const produceOptions = (yargs: Argv) =>
       alias: 'z',
       type: 'string',
       choices: Object.keys(CODECS) as (keyof typeof CODECS)[],
-      default: 'none' as const,
+      defaultDescription: '"none"',
       describe: 'compression of batches',
     })
     .option('acks', {
       type: 'string',
       choices: Object.keys(ACKS_BY_NAME) as (keyof typeof ACKS_BY_NAME)[],
-      default: 'all' as const,
+      defaultDescription: '"all"',
       describe: 'acknowledgements to wait for: none, the leader, or all in-sync replicas',
     })
     .option('header', {
@@ -143,6 +141,7 @@ async function produceLines(options: ProduceArguments): Promise<void> {
     )
   if (options.json && options.tombstones)
     throw new CommandError('--tombstones is for lines; with --json, write "value":null.')
+  const settings = producerSettings(options.bootstrapServer.properties ?? {}, options.acks?.toString(), options.codec)
   const encoder = new RecordEncoder(await statedFormatsOf(options), options)
   const { topic = '' } = targetOf(options)
   const parser = options.json
@@ -156,66 +155,58 @@ async function produceLines(options: ProduceArguments): Promise<void> {
   const files = options.file && (await recordsOfFiles(options.file, options))
   await withClient(options.bootstrapServer, async (client) => {
     await encoder.warnOfSubject(topic, options.bootstrapServer.servers)
-    await produce(client, files ?? recordsOfLines(parser), encoder, options)
+    const read = files ?? ((stop: AbortSignal) => recordsOfLines(parser, stop))
+    const holds = options.json || encoder.encodes(topic)
+    const stored = await runProducer(client, {
+      ...settings,
+      allowInternal: options.allowInternal,
+      files: options.file,
+      stopsAtInvalid: true,
+      onSent: (sent) => progress(`${sent} records`),
+      prepare: async (producer) => topic && open(producer, topic, options),
+      async feed(producer, stop) {
+        const add = recordRouter(producer, encoder, options)
+        for await (const records of read(stop)) {
+          if (records !== undefined) await add(records)
+          if (records === undefined || (holds ? producer.heldBytes >= HELD_JSON_BYTES : producer.isFull))
+            await producer.send()
+        }
+      },
+    })
+    progress(`${stored} records written`, { last: true })
   })
 }
 
 /** Yields records, and undefined after a pause, at which the records that are held are sent. */
-type Input = AsyncIterable<readonly PlacedRecord[] | undefined>
-
-async function* recordsOfLines(parser: LineParser): Input {
-  for await (const lines of withPauses(linesOf(process.stdin), process.stdin.isTTY ? 0 : LINGER_MS)) {
-    const records: PlacedRecord[] = []
+async function* recordsOfLines(
+  parser: LineParser,
+  stop: AbortSignal,
+): AsyncIterable<readonly InputRecord[] | undefined> {
+  for await (const lines of withPauses(linesOf(process.stdin, stop), process.stdin.isTTY ? 0 : LINGER_MS)) {
+    const records: InputRecord[] = []
     for (const line of lines ?? []) parser.parse(line, records)
     yield lines && records
   }
   yield parser.finish()
 }
 
-async function produce(client: Client, input: Input, encoder: RecordEncoder, options: ProduceArguments): Promise<void> {
-  const producer = new RecordProducer(client, {
-    acks: ACKS_BY_NAME[options.acks],
-    codec: CODECS[options.codec],
-    allowInternal: options.allowInternal,
-    onSent: (sent) => progress(`${sent} records`),
-    onUnconfirmed: warn,
-  })
-  const add = await recordRouter(producer, encoder, options)
-  const maxHeldBytes = options.json || encoder.encodes(targetOf(options).topic!) ? HELD_JSON_BYTES : HELD_TEXT_BYTES
-  try {
-    for await (const records of input) {
-      await add(records ?? [])
-      if (records === undefined) await producer.flush()
-      else if (producer.heldBytes >= maxHeldBytes) await producer.send()
-    }
-    await producer.finish()
-  } catch (error) {
-    // Close standard input, since a pending read would keep the process alive.
-    process.stdin.destroy()
-    if (!(error instanceof ExpectedError)) throw error
-    const messages = new Set([messageOf(error)])
-    await producer.abandon().catch((later: Error) => messages.add(messageOf(later)))
-    throw new CommandError(`${[...messages].join('\n')}\nRecords acknowledged before this error: ${producer.sent}.`, {
-      cause: error,
-    })
-  }
-  progress(`${producer.sent} records written`, { last: true })
+/** Returns the number of the topic's partitions. */
+async function open(producer: RecordProducer, name: string, options: ProduceArguments): Promise<number> {
+  const { partition = 0 } = targetOf(options)
+  await producer.open(name)
+  const count = producer.partitionCount(name)!
+  if (partition < 0 || partition >= count)
+    throw new CommandError(`Topic ${name} has no partition ${partition}; it has ${count}.`)
+  return count
 }
 
 /** Returns a function that gives records their topic, partition and headers, and adds them to the producer. */
-async function recordRouter(producer: RecordProducer, encoder: RecordEncoder, options: ProduceArguments) {
+function recordRouter(producer: RecordProducer, encoder: RecordEncoder, options: ProduceArguments) {
   const target = targetOf(options)
   const headers = options.header.map((pair) => {
     const [key, value] = keyValue('header', pair)
     return { key, value: Buffer.from(value) }
   })
-  const open = async (name: string): Promise<number> => {
-    await producer.open(name)
-    const count = producer.partitionCount(name)!
-    if ((target.partition ?? 0) < 0 || (target.partition ?? 0) >= count)
-      throw new CommandError(`Topic ${name} has no partition ${target.partition}; it has ${count}.`)
-    return count
-  }
   const partitionFor = (record: PlacedRecord, name: string, count: number): number | undefined => {
     const named = target.partition ?? (options.repartition ? undefined : record.partition)
     const partition =
@@ -227,17 +218,17 @@ async function recordRouter(producer: RecordProducer, encoder: RecordEncoder, op
       )
     return partition
   }
-  if (target.topic !== undefined) await open(target.topic)
-  return async (records: readonly PlacedRecord[]): Promise<void> => {
+  return async (records: readonly InputRecord[]): Promise<void> => {
     const nowMs = Date.now()
+    let at = 0
     for (const record of await encoder.encode(records, target.topic)) {
       const name = target.topic ?? record.topic
       if (name === undefined) throw new CommandError(`${record.place} has no "topic": name a topic after produce.`)
-      const count = producer.partitionCount(name) ?? (await open(name))
+      const count = producer.partitionCount(name) ?? (await open(producer, name, options))
       const partition = partitionFor(record, name, count)
       const { key, value, timestamp = nowMs } = record
       const all = headers.length === 0 ? record.headers : [...record.headers, ...headers]
-      producer.add(name, { partition, timestamp, key, value, headers: all })
+      producer.add(name, { partition, timestamp, key, value, headers: all }, records[at++]!.number)
     }
   }
 }

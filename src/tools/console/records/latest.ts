@@ -7,8 +7,10 @@ import { countWhile } from '../../../base/count-while.ts'
 import { heapLimitBytes } from '../../../base/system/heap.ts'
 import { processMemory } from '../../../base/system/memory.ts'
 import type { Timer } from '../../../base/time.ts'
+import { count } from '../../../base/words.ts'
 import { HttpError } from '../../../http/routes.ts'
 import type { TopicMetadata } from '../../client/client.ts'
+import { heldBackText, transactionalIdAt } from '../../client/held-back.ts'
 import { ledPartitions } from '../../client/topic-partitions.ts'
 import { type LatestLimits, LatestRecords, TooManyKeysError } from '../../records/latest.ts'
 import type { Latest } from '../answers.ts'
@@ -20,6 +22,7 @@ import { pour } from './search.ts'
 const KEPT = { readings: { most: 2, forMs: 30_000 }, results: { most: 16, forMs: 30 * 60_000 } }
 const MAX_KEYS = 1_000_000
 const KEYS_PER_MIB = 250
+const MAX_NAMED = 3
 
 /** At its peak a key takes about 500 bytes, and three times its length. Two readings leave half of the memory. */
 function limits(): LatestLimits {
@@ -99,7 +102,15 @@ class Shelf<Item> {
   }
 }
 
-const readings = new Shelf<{ latest: LatestRecords; cursor: string | undefined; read: number }>(KEPT.readings)
+interface Reading {
+  readonly latest: LatestRecords
+  readonly cursor: string | undefined
+  readonly read: number
+  /** By partition, the offset of the first record that an open transaction holds back. */
+  readonly unstable: Map<number, number>
+}
+
+const readings = new Shelf<Reading>(KEPT.readings)
 const results = new Shelf<LatestOffsets>(KEPT.results)
 
 export function latestOffsets(call: Call, topic: TopicMetadata, id: string): LatestOffsets {
@@ -111,13 +122,16 @@ export function latestOffsets(call: Call, topic: TopicMetadata, id: string): Lat
 /** Reads the next part of a topic, up to the ends that it had at the first request. */
 export async function readLatest(call: Call, topic: TopicMetadata, given: string | undefined): Promise<Latest> {
   const id = given ?? randomUUID()
-  const before =
-    given === undefined ? { latest: new LatestRecords(limits()), cursor: undefined, read: 0 } : readings.take(topic, id)
-  const { latest } = before
+  const before: Reading =
+    given === undefined
+      ? { latest: new LatestRecords(limits()), cursor: undefined, read: 0, unstable: new Map() }
+      : readings.take(topic, id)
+  const { latest, unstable } = before
   const add = (found: FoundRecord) => {
     const { offset, key, value } = found.record
     const record = { offset, timestamp: 0, key, value: value && NO_VALUE, headers: [] }
     if (isCommitted(found)) latest.add({ topic: topic.name, partition: found.partition }, [record])
+    else if (found.transaction === 'unstable' && !unstable.has(found.partition)) unstable.set(found.partition, offset)
   }
   const wanted = { from: 'oldest', at: 0, filter: undefined, cursor: before.cursor } as const
   const step = await pour(call, ledPartitions([topic]), wanted, { add, isFull: false }).catch((error) => {
@@ -132,7 +146,7 @@ export async function readLatest(call: Call, topic: TopicMetadata, given: string
   const read = before.read + step.searched
   const offsets = step.cursor === null ? new LatestOffsets(latest) : undefined
   if (offsets) results.put(call, topic, id, offsets)
-  else readings.put(call, topic, id, { latest, cursor: step.cursor!, read })
+  else readings.put(call, topic, id, { latest, cursor: step.cursor!, read, unstable })
   return {
     id,
     read,
@@ -140,5 +154,16 @@ export async function readLatest(call: Call, topic: TopicMetadata, given: string
     keys: latest.size,
     keyless: latest.keyless,
     split: offsets?.splitKeys ?? 0,
+    heldBack: offsets ? await heldBackTexts(call, topic, unstable) : [],
   }
+}
+
+async function heldBackTexts({ client }: Call, topic: TopicMetadata, unstable: Reading['unstable']): Promise<string[]> {
+  const held = ledPartitions([topic]).filter(({ partition }) => unstable.has(partition))
+  const texts = held.slice(0, MAX_NAMED).map(async (led) => {
+    const offset = unstable.get(led.partition)!
+    return heldBackText(await transactionalIdAt(client, led, offset), led, offset)
+  })
+  const more = held.length - MAX_NAMED
+  return [...(await Promise.all(texts)), ...(more > 0 ? [`the same holds for ${count(more, 'other partition')}`] : [])]
 }

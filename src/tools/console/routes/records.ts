@@ -9,6 +9,7 @@ import { list, text as textShape } from '../../../http/shape.ts'
 import { check, type TopicMetadata } from '../../client/client.ts'
 import { ClientError } from '../../client/client-error.ts'
 import { checkAll } from '../../client/outcomes.ts'
+import { PartitionChooser } from '../../client/partition-chooser.ts'
 import { ACKS, produceBatch } from '../../client/produce.ts'
 import { type LedPartition, ledPartitions, NO_LEADER, partitionText } from '../../client/topic-partitions.ts'
 import { type PlacedRecord, parseWithRecords } from '../../records/record-file.ts'
@@ -158,8 +159,7 @@ async function write(
 ): Promise<Written> {
   const { client, clock } = call
   const { key, value, headers, timestamp = clock.wallMs() } = record
-  const chosen =
-    partitionFor(call, topic, record) ?? client.system.random.bytes(4).readUInt32BE() % topic.partitions.length
+  const chosen = partitionFor(call, topic, record) ?? new PartitionChooser(client.system.random, 0).choose(topic, 0)
   const to = partitionOf(topic, chosen)
   if (to.leaderId === NO_LEADER) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(to))
   await ownLoopTurn()

@@ -16,6 +16,7 @@ import type { DecodeOptions, MessageTest, MessageWaitOptions, ReadOptions, Store
 import { committedPages, countCommitted, foldLatest, type LogRange, latestPages, wholeLogs } from '../messages.ts'
 import type { Convert, TopicSource, TypedRead } from '../typed-topic.ts'
 import { AwaitedRecords } from './awaited-records.ts'
+import { CurrentState } from './current-state.ts'
 import { type News, TopicFollower } from './topic-follower.ts'
 
 /**
@@ -54,7 +55,7 @@ export async function messagesOf(
   typed?: Convert,
 ): Promise<StoredMessage[]> {
   const latest = wantsLatest(options, typed ? [] : ['decode'])
-  const ranges = wholeLogs(await currentPartitions(view, topic))
+  const ranges = wholeLogs(await currentPartitions(view, topic, { latest }))
   const convert = typed ?? decoderOf(view, topic, options.decode && 'schemas')
   const messages: StoredMessage[] = []
   for await (const page of latest ? latestPages(await foldLatest(ranges)) : committedPages(ranges))
@@ -91,7 +92,19 @@ export function typedReads(sources: MessageSources, topic: string): Omit<TopicSo
   }
 }
 
-async function currentPartitions(view: ClusterView, topic: string): Promise<Partition[]> {
+async function currentPartitions(view: ClusterView, topic: string, options: MessageWaitOptions = {}) {
+  let partitions = await leadingPartitions(view, topic)
+  const state = new CurrentState(view)
+  if (!options.latest || (await state.obstacle(partitions)) === undefined) return partitions
+  const obstacle = async () => {
+    partitions = await leadingPartitions(view, topic)
+    return state.obstacle(partitions)
+  }
+  await view.waits.untilNo(obstacle, `the latest records of topic ${topic} are not known`, options)
+  return partitions
+}
+
+async function leadingPartitions(view: ClusterView, topic: string): Promise<Partition[]> {
   const known = view.topic(topic)
   await view.transactionsEnded()
   const leaders = await view.leadersOf(known)
@@ -131,7 +144,8 @@ export class PagedReads {
   async messages(topic: string, options: PageOptions): Promise<MessagePages> {
     const { view } = this.#sources
     ensureDecodable(view, topic, options.decode)
-    if (options.count === undefined) return this.#pagesOf(wholeLogs(await currentPartitions(view, topic)), options)
+    if (options.count === undefined)
+      return this.#pagesOf(wholeLogs(await currentPartitions(view, topic, options)), options)
     const { partitions, latest } = await waitForCount(this.#sources, topic, options.count, options)
     return this.#pagesOf(wholeLogs(partitions), options, latest)
   }
@@ -263,11 +277,14 @@ class TopicWait {
 
   async until<Result>(options: MessageWaitOptions, goal: Goal<Result>): Promise<Result> {
     const [{ view, missed }, topic] = [this.#sources, this.#topic]
+    const state = options.latest ? new CurrentState(view) : undefined
     const look = async () => {
       const isEnding = view.hasEndingTransaction
       const hasLeaders = this.#findLeaders()
+      const outdated = state && (await state.obstacle(this.partitions))
+      this.#obstacle = outdated ?? this.#obstacle
       await goal.read(this.#follower.newsOf(this.partitions))
-      return hasLeaders && !isEnding ? goal.result() : undefined
+      return hasLeaders && !isEnding && outdated === undefined ? goal.result() : undefined
     }
     const progress = () => {
       const [text, total] = goal.state()

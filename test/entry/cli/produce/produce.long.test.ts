@@ -139,7 +139,7 @@ t.test('with acks=0, a record that is too large takes no other record with it', 
   const lines = Array.from({ length: 2000 }, (_, at) => 'x'.repeat(at % 500 === 3 ? 3000 : 100))
   t.match(await runCommand(['produce', 'small', '--acks', '0', '-b', broker.bootstrapServers], lines.join('\n')), {
     code: 1,
-    stderr: /lost with acks=0: 4\.\nRecords acknowledged before this error: 1996\./,
+    stderr: /before this error: 1996\.\nStored: lines 1 to 2000, except lines 4, 504, 1004, 1504\./,
   })
   t.equal((await broker.messages('small')).length, 1996)
 })

@@ -39,8 +39,9 @@ function latestSummary({ records, state, leftOut }: Progress, latest: Latest, is
   return `${count(records.length)} of ${counted(keys, 'key')}${rest}${end}`
 }
 
-const LatestNotes = ({ split, keyless }: Latest) => (
+const LatestNotes = ({ split, keyless, heldBack }: Latest) => (
   <>
+    {heldBack.length > 0 && <Notice>This view may be outdated: {heldBack.join('; ')}.</Notice>}
     {split > 0 && (
       <Notice>
         {counted(split, 'key')} {split === 1 ? 'lies' : 'lie'} in several partitions. Compaction keeps a record in each,
