@@ -6,8 +6,9 @@ import { fileURLToPath } from 'node:url'
 
 const here = (path) => fileURLToPath(new URL(path, import.meta.url))
 export const BINARY = here('../../../bin/odradek.js')
+export const JARS = here('target/jars/*')
 
-const MAIN_CLASSES = {
+export const MAIN_CLASSES = {
   'kafka-topics': 'org.apache.kafka.tools.TopicCommand',
   'kafka-console-producer': 'org.apache.kafka.tools.ConsoleProducer',
   'kafka-console-consumer': 'org.apache.kafka.tools.consumer.ConsoleConsumer',
@@ -36,7 +37,7 @@ export const ours = (words, input) =>
  */
 export function startApacheTools() {
   const options = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Dorg.slf4j.simpleLogger.defaultLogLevel=off']
-  const jvm = spawn('java', [...options, '-cp', here('target/jars/*'), here('ApacheTools.java')], {
+  const jvm = spawn('java', [...options, '-cp', JARS, here('ApacheTools.java')], {
     stdio: ['pipe', 'pipe', 'inherit'],
   })
   const answers = createInterface({ input: jvm.stdout })[Symbol.asyncIterator]()
