@@ -8,9 +8,11 @@ import { notPermitted } from './errors.ts'
 import { type IdRange, IdRanges } from './id-ranges.ts'
 import { contextOf, type RegistryState } from './state.ts'
 
-const FILE = 'schema-ids.json'
-/** The file is rewritten for each new id. A schema that is not remembered gets a new id if it returns. */
+const FILE = 'schema-ids.jsonl'
+/** A schema that is not remembered gets a new id if it returns. */
 const MAX_MEANINGS = 2000
+/** Each change appends a line to the file. After this many, the file is rewritten as one line. */
+const MAX_LINES = 1000
 
 /** All that decides how the records of an id are decoded. */
 export interface Meaning {
@@ -48,17 +50,21 @@ interface Stored {
 
 const checksumOf = (stored: Stored): number => crc32c(Buffer.from(JSON.stringify(stored)))
 
+const lineOf = (stored: Stored): string => `${JSON.stringify({ ...stored, crc32c: checksumOf(stored) })}\n`
+
 /** What a node knows of schema ids. It is kept in a file, so that it outlives the topic `_schemas`. */
 export class GivenIds {
   readonly #taken = new IdRanges()
   readonly #given = new Map<string, GivenId>()
-  readonly #disk: Pick<Disk, 'exists' | 'readFile' | 'replaceFile'>
+  readonly #disk: Disk
   readonly #file: string | undefined
   readonly #logger: Logger
+  /** The first change of a run rewrites the file, which may end in a torn line. */
+  #lines = MAX_LINES
   #hasFailed = false
 
   /** @param dirs the node's log directories. The first that is online gets the file. */
-  constructor(disk: Pick<Disk, 'exists' | 'readFile' | 'replaceFile'>, dirs: readonly LogDir[], logger: Logger) {
+  constructor(disk: Disk, dirs: readonly LogDir[], logger: Logger) {
     const files = dirs.flatMap(({ path, isOnline }) => (isOnline ? join(path, FILE) : []))
     this.#disk = disk
     this.#file = files[0]
@@ -66,12 +72,17 @@ export class GivenIds {
     for (const file of files) this.#read(file)
   }
 
+  get taken(): readonly IdRange[] {
+    return this.#taken.ranges
+  }
+
   get stored(): Stored {
-    return { taken: this.#taken.ranges, given: [...this.#given.values()] }
+    return { taken: this.taken, given: [...this.#given.values()] }
   }
 
   add({ taken = [], given = [] }: Partial<Stored>): void {
-    if (this.#merge({ taken, given })) this.#save()
+    const change = this.#merge({ taken, given })
+    if (change.taken.length + change.given.length > 0) this.#save(change)
   }
 
   /** Returns the id for a schema that `state` lacks: the one that it had before `_schemas` was lost, or an unused one. */
@@ -96,37 +107,56 @@ export class GivenIds {
     )
   }
 
-  #merge({ taken, given }: Stored): boolean {
-    const { size } = this.#given
-    const hasNewIds = this.#taken.addAll([...taken, ...given.map(({ id }) => [id, id] as const)])
-    for (const one of given)
-      if (this.#given.size < MAX_MEANINGS && !this.#given.has(keyOf(one))) this.#given.set(keyOf(one), one)
-    return hasNewIds || this.#given.size > size
+  /** Returns what was new. */
+  #merge({ taken, given }: Stored): Stored {
+    const isNew = (one: GivenId) =>
+      this.#given.size < MAX_MEANINGS && !this.#given.has(keyOf(one)) && this.#given.set(keyOf(one), one)
+    return {
+      taken: [...taken, ...given.map(({ id }) => [id, id] as const)].filter((range) => this.#taken.add(...range)),
+      given: given.filter(isNew),
+    }
   }
 
   #read(file: string): void {
     try {
-      if (!this.#disk.exists(file)) return
-      const { crc32c: checksum, ...stored } = JSON.parse(this.#disk.readFile(file).toString())
-      if (checksum !== checksumOf(stored)) throw new Error('its checksum is wrong')
-      this.#merge(stored)
+      const lines = this.#disk.exists(file) ? this.#disk.readFile(file).toString().split('\n').filter(Boolean) : []
+      for (const line of lines) {
+        const { crc32c: checksum, ...stored } = JSON.parse(line)
+        if (checksum !== checksumOf(stored)) throw new Error('a checksum is wrong')
+        this.#merge(stored)
+      }
     } catch (error) {
       const reason = (error as Error).message
-      this.#logger.warn('the schema registry ignores a damaged file, and rebuilds it from _schemas', { file, reason })
+      this.#logger.warn('the schema registry ignores the rest of a damaged file, and rebuilds it from _schemas', {
+        file,
+        reason,
+      })
     }
   }
 
   /** The file is the second copy beside `_schemas`, so it is not synced, and a failure stops no registration. */
-  #save(): void {
-    const [file, { stored }] = [this.#file, this]
+  #save(change: Stored): void {
+    const file = this.#file
     if (file === undefined) return
     try {
-      this.#disk.replaceFile(file, JSON.stringify({ ...stored, crc32c: checksumOf(stored) }))
+      if (this.#lines < MAX_LINES) this.#append(file, lineOf(change))
+      else this.#disk.replaceFile(file, lineOf(this.stored))
+      this.#lines = (this.#lines % MAX_LINES) + 1
       this.#hasFailed = false
     } catch (error) {
       const reason = (error as Error).message
       if (!this.#hasFailed) this.#logger.warn('the schema registry cannot save its copy of the ids', { file, reason })
       this.#hasFailed = true
+      this.#lines = MAX_LINES
+    }
+  }
+
+  #append(path: string, line: string): void {
+    const file = this.#disk.open(path, { create: true })
+    try {
+      file.write(file.size(), [Buffer.from(line)])
+    } finally {
+      file.close()
     }
   }
 }

@@ -46,9 +46,8 @@ export class IdRanges {
     return true
   }
 
-  /** Returns whether the set has changed. */
-  addAll(ranges: readonly IdRange[]): boolean {
-    return ranges.reduce((hasChanged, range) => this.add(...range) || hasChanged, false)
+  addAll(ranges: readonly IdRange[]): void {
+    for (const range of ranges) this.add(...range)
   }
 
   #countBelow(id: number): number {

@@ -148,7 +148,7 @@ export class Store {
 
   #unpublished(state: RegistryState): TopicRecord[] {
     this.ids.add({ taken: state.taken.ranges })
-    const { taken } = this.ids.stored
+    const { taken } = this.ids
     return taken.every((range) => state.taken.has(...range)) ? [] : [takenIdsRecord(taken)]
   }
 

@@ -174,7 +174,7 @@ t.test('a damaged file of ids is rebuilt from _schemas, and then outlives that t
   const first = await startRegistry(t, options)
   await first.register('a', PAYMENT)
   await first.broker.stop()
-  writeFileSync(join(options.dataDir, 'schema-ids.json'), '{"taken":[[1,2147483647]],"given":[],"crc32c":0}')
+  writeFileSync(join(options.dataDir, 'schema-ids.jsonl'), '{"taken":[[1,2147483647]],"given":[],"crc32c":0}')
   const second = await startRegistry(t, options)
   await second.ask('GET /subjects')
   await deleteSchemasTopic(second.broker)
