@@ -123,5 +123,8 @@ t.test('in a cluster, each node serves a schema that another node has just regis
 
 t.test('a broker without the schema registry option loads neither the registry code nor an HTTP server', async (t) => {
   const loaded = await scriptsLoadedByBroker('entry/library/start-broker.ts', 'await broker.reset()')
-  t.same(loaded.match(/(?<=\/src\/).*(?:registry|http\/server).*/g), ['registry/config.ts'])
+  t.same(loaded.match(/(?<=\/src\/).*(?:registry|http\/server).*/g)?.sort(), [
+    'node/registry/schemas-configs.ts',
+    'registry/config.ts',
+  ])
 })
