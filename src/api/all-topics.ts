@@ -50,8 +50,7 @@ export class AllTopics {
   #join({ entries }: View, topics: readonly TopicImage[], context: RequestContext): Topic[] {
     const list = new EncodedArray<Topic>()
     const encoded = topics.map((image) => {
-      const entry = entries.get(image) ?? this.#entryOf(image, context)
-      entries.set(image, entry)
+      const entry = entries.getOrInsertComputed(image, () => this.#entryOf(image, context))
       list.push(entry.topic)
       return entry.bytes
     })

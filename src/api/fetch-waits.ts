@@ -42,8 +42,7 @@ export class FetchWaits {
     if (!this.#shortcuts(MIN_WAIT_KEY, connection.library))
       return fetch(ONLY_FOR_LIST_OFFSETS.includes(connection.library) ? { ...request, onParked: giveWay } : request)
     const nowMs = this.#clock.monotonicMs()
-    const sinceMs = this.#quietSinceMs.get(connection) ?? nowMs
-    this.#quietSinceMs.set(connection, sinceMs)
+    const sinceMs = this.#quietSinceMs.getOrInsertComputed(connection, () => nowMs)
     const maxWaitMs = Math.min(request.maxWaitMs, Math.max(minWaitMs, Math.round((nowMs - sinceMs) * QUIET_SHARE)))
     const onParked = (end: () => void) => {
       if (maxWaitMs > LONG_WAIT_MS) this.#longWaits.set(connection, end)

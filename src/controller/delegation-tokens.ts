@@ -95,8 +95,7 @@ const hmacs = new WeakMap<DelegationToken, Buffer>()
 function tokenWith(image: MetadataImage, hmac: Buffer, context: TokenContext): DelegationToken {
   const secret = secretOf(image, context)
   for (const token of tokensOf(image).values()) {
-    const own = hmacs.get(token) ?? hmacOf(token, secret)
-    hmacs.set(token, own)
+    const own = hmacs.getOrInsertComputed(token, () => hmacOf(token, secret))
     if (own.length === hmac.length && timingSafeEqual(own, hmac)) return token
   }
   throw new ProtocolError(ErrorCode.DELEGATION_TOKEN_NOT_FOUND)

@@ -1,3 +1,4 @@
+import { ownCopy } from '../base/own-copy.ts'
 import type { AclEntry } from './acls.ts'
 import type { AclsByName } from './acls-by-name.ts'
 import { quotaEntityOf, quotaKey } from './client-quotas.ts'
@@ -33,7 +34,8 @@ export class SecurityDelta {
   }
 
   setScram(record: RecordValue<'UserScramCredentialRecord'>): void {
-    this.#scram = this.#scram.with(scramKey(record), record)
+    const [salt, storedKey, serverKey] = [record.salt, record.storedKey, record.serverKey].map(ownCopy)
+    this.#scram = this.#scram.with(scramKey(record), { ...record, salt, storedKey, serverKey })
   }
 
   removeScram(record: { name: string; mechanism: number }): void {

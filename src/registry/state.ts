@@ -202,8 +202,7 @@ export class RegistryState {
   }
 
   put(version: Version): void {
-    const versions = this.#subjects.get(version.subject) ?? []
-    this.#subjects.set(version.subject, versions)
+    const versions = this.#subjects.getOrInsertComputed(version.subject, () => [])
     const at = positionOf(versions, version.version)
     const replaced = versions[at]?.version === version.version ? versions[at] : undefined
     if (replaced) this.#index('delete', replaced)

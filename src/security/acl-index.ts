@@ -110,8 +110,7 @@ export class AclIndex implements MapIndex<Acl> {
   readonly #types = new Map<number, TypeIndex>()
 
   add(acl: Acl): void {
-    const type = this.#types.get(acl.resourceType) ?? new TypeIndex()
-    this.#types.set(acl.resourceType, type)
+    const type = this.#types.getOrInsertComputed(acl.resourceType, () => new TypeIndex())
     type.add({
       acl,
       name: acl.resourceName,

@@ -15,8 +15,7 @@ export function tokenLogins(secret: string, tokenWith: (id: string) => Delegatio
     const token = tokenWith(tokenId)
     const owner = token && parsePrincipal(token.owner)
     if (token === undefined || owner === undefined) return undefined
-    const logins = known.get(token) ?? {}
-    known.set(token, logins)
+    const logins = known.getOrInsertComputed(token, () => ({}))
     if (logins[mechanism] === undefined) {
       const iterations = SCRAM_ITERATIONS.min
       const salted = saltedPassword(mechanism, hmacOf(token, secret).toString('base64'), salt, iterations)

@@ -10,6 +10,7 @@ import {
   neededBytes,
   neededHeapBytes,
   REPLICA_BYTES,
+  REPLICA_KERNEL_BYTES,
   STORED_COST,
   shareOf,
   splitOf,
@@ -26,8 +27,6 @@ const RECOUNT_MS = { usual: 100, ample: 1000 }
 const LASTING: readonly Budget[] = ['schemas', 'groups', 'transactionalIds', 'producerIds']
 /** That state lowers the limit of replicas in steps of this part of the memory, since each step is a metadata record. */
 const REPLICA_STEP = 1 / 64
-/** What the kernel keeps for the files of a replica. A cgroup counts it, and the process does not. */
-const REPLICA_KERNEL_BYTES = 6 * 1024
 
 export interface NodeMemoryOptions
   extends Pick<Household, 'bytes' | 'v8Bytes'>,
@@ -157,7 +156,7 @@ export class NodeMemory {
 
   /** Adds a holder of a budget. */
   meter(name: Budget, heldBytes: () => number): void {
-    this.#meters.set(name, [...(this.#meters.get(name) ?? []), heldBytes])
+    this.#meters.getOrInsert(name, []).push(heldBytes)
   }
 
   useOf(name: Budget): number {

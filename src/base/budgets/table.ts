@@ -11,8 +11,10 @@ export const FEATURE_BYTES = { console: 30 * MIB, registry: 10 * MIB, metrics: 8
  * stored state, because pages and scrapes grow with them.
  */
 const LENT_PART = { inAll: 1 / 2, toReplicas: 1 / 4 }
-/** A replica that has records, with its metadata. `npm run soak -- small full` measures it. */
-export const REPLICA_BYTES: number = 17 * 1024
+/** What the kernel keeps for the files of a replica. A cgroup counts it, and the process does not. */
+export const REPLICA_KERNEL_BYTES: number = 6 * 1024
+/** A replica that is written and read, with its metadata. `npm run soak -- small full` measures it. */
+export const REPLICA_BYTES: number = 19 * 1024 + REPLICA_KERNEL_BYTES
 /** The part of that on the heap. */
 const REPLICA_HEAP_BYTES = 13 * 1024
 /** A busy codec thread. Like other buffers, it may take twice that with its garbage (`npm run soak -- threads memory`). */
@@ -81,7 +83,7 @@ const heap = (share: number, what: string, rest?: Partial<HeapRow>): HeapRow => 
 
 const ROWS = {
   program: { place: 'both', per: 'process', what: 'Node and the code; more with console, schema registry or metrics' },
-  replicas: { place: 'both', per: 'node', what: 'The replicas of a broker' },
+  replicas: { place: 'both', per: 'node', what: "The replicas of a broker, with the kernel's memory for their files" },
   requests: outside(2.5, 160, 'Received requests, of which a fifth is for those of other nodes'),
   controllerRequests: outside(1, 160, "The same on a controller's listener"),
   waitingFetches: outside(0.25, 16, 'Waiting fetches of more than 64 KiB each'),

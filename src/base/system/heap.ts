@@ -4,7 +4,7 @@ import { MIB } from '../byte-size.ts'
 /** V8 reserves three semi-spaces for the young generation. */
 const SEMI_SPACES = 3
 /** The young generation that V8 chooses by itself is at most this large, and at most this part of the heap. */
-const DEFAULT_YOUNG = { bytes: 192 * MIB, part: 1 / 10 }
+const DEFAULT_YOUNG = { bytes: 96 * MIB, part: 1 / 10 }
 const DEFAULT_OLD = { least: 256 * MIB, most: 4096 * MIB }
 
 let limitBytes: number | undefined
@@ -36,7 +36,7 @@ function oldGenerationBytes(bothBytes: number, workerMib: number | undefined): n
 
 /** Returns about the most that V8 takes for the old generation without a flag. It spares a start the module node:v8. */
 export function defaultOldSpaceBytes(): number {
-  const seenBytes = Math.min(process.constrainedMemory?.() || Infinity, totalmem() || Infinity)
+  const seenBytes = Math.min(process.constrainedMemory() || Infinity, totalmem() || Infinity)
   return Math.min(Math.max(seenBytes / 2, DEFAULT_OLD.least), DEFAULT_OLD.most)
 }
 

@@ -29,8 +29,8 @@ export const isEnforcedLimit = (bytes: number): boolean => containerBytes(readCg
 
 /** Node's figure is only the fallback, because it takes a reservation (memory.soft_limit_in_bytes) for a limit. */
 export function containerBytes(read: ReadText): number {
-  // Without a container, Node returns 0, undefined or a huge number, depending on its version.
-  return memoryCgroup(read) ? cgroupLimitBytes(read) : process.constrainedMemory?.() || Infinity
+  // Without a container, Node returns 0 or a huge number.
+  return memoryCgroup(read) ? cgroupLimitBytes(read) : process.constrainedMemory() || Infinity
 }
 
 /** Returns the resident memory without the pages of files, which the kernel can drop. Only Linux tells it. */

@@ -37,6 +37,8 @@ export class SocketWriter {
    * after that write's bytes.
    */
   readonly #backlog: Part[] = []
+  /** A TLS socket keeps a buffer as large as its largest write, for as long as it is open. */
+  readonly #pieceBytes: number
   #backlogBytes = 0
   /** True if closing the socket has been postponed because file data is still queued for sending. */
   #isEnding = false
@@ -56,6 +58,7 @@ export class SocketWriter {
     this.#fd = fd
     this.#stepBytes = stepBytes
     this.#socket = socket
+    this.#pieceBytes = 'encrypted' in socket ? MIN_STEP_BYTES : Number.POSITIVE_INFINITY
   }
 
   get queuedBytes(): number {
@@ -98,7 +101,7 @@ export class SocketWriter {
       this.#socket.allowHalfOpen = true
       return
     }
-    this.#step(Number.POSITIVE_INFINITY)
+    this.#step(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY)
     this.#socket.destroySoon()
   }
 
@@ -106,14 +109,14 @@ export class SocketWriter {
     return !this.#socket.destroyed && !this.#socket.writableEnded
   }
 
-  #step(maxBytes: number): void {
+  #step(maxBytes: number, pieceBytes = this.#pieceBytes): void {
     if (!this.#isOpen() || this.#backlog.length === 0) return
     const [first] = this.#backlog
     if (isRange(first)) {
       void this.#sendRange(first)
       return
     }
-    const parts = this.#take(maxBytes)
+    const parts = this.#take(Math.min(maxBytes, pieceBytes))
     const isLast = this.#backlog.length === 0
     this.#send(
       parts.filter((part) => typeof part !== 'function'),
@@ -123,6 +126,7 @@ export class SocketWriter {
         if (this.#isEnding && this.#backlog.length === 0) this.#socket.destroySoon()
         else if (isLast) process.nextTick(this.onDrain)
         else if (isRange(this.#backlog[0])) this.#step(maxBytes)
+        else if (maxBytes > pieceBytes) this.#step(maxBytes - pieceBytes)
         else setImmediate(() => this.#step(this.#stepBytes(performance.now() - takenMs)))
       },
     )

@@ -1,5 +1,6 @@
 import { decodeGroupRecord, encodeGroupRecord } from '../../../protocol/group/index.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import { ownCopy } from '../../base/own-copy.ts'
 import type { EncodedRecord, RecordCodec } from '../runtime/ports.ts'
 import { fromWire, toWire } from './consumer/record-codec.ts'
 import type { GroupRecord, StoredGroup } from './records.ts'
@@ -79,8 +80,8 @@ function decode(key: Buffer, value: Buffer | null): GroupRecord | undefined {
 function ownBytes(value: StoredGroup): StoredGroup {
   const members = value.members.map((member) => ({
     ...member,
-    subscription: Buffer.from(member.subscription),
-    assignment: Buffer.from(member.assignment),
+    subscription: ownCopy(member.subscription),
+    assignment: ownCopy(member.assignment),
   }))
   return { ...value, members }
 }

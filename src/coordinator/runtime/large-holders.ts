@@ -22,8 +22,7 @@ export function largeHolders(holdings: Holdings, totalBytes: number, minBytes: n
     passedBytes += bytes
     if (passedBytes < stepBytes) return
     const pattern = namePattern(name)
-    const holder = holders.get(pattern) ?? { example: name, bytes: 0 }
-    holders.set(pattern, holder)
+    const holder = holders.getOrInsertComputed(pattern, () => ({ example: name, bytes: 0 }))
     holder.bytes += passedBytes - (passedBytes % stepBytes)
     passedBytes %= stepBytes
   })

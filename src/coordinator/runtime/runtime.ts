@@ -26,8 +26,7 @@ export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> 
 
   onElection(partition: number, leaderEpoch: number): Promise<void> {
     if (this.#closed) return Promise.resolve()
-    const shard = this.#shards.get(partition) ?? new Shard(partition, this.#options)
-    this.#shards.set(partition, shard)
+    const shard = this.#shards.getOrInsertComputed(partition, () => new Shard(partition, this.#options))
     return shard.elect(leaderEpoch)
   }
 

@@ -159,8 +159,7 @@ export class TimelineMaps<Key, K, V extends NonNullable<unknown>> {
 
   /** Returns the inner map for a key, and creates that map if it does not exist. */
   create(key: Key): TimelineMap<K, V> {
-    const map = this.#maps.get(key) ?? new TimelineMap(this.#timeline)
-    this.#maps.set(key, map)
+    const map = this.#maps.getOrInsertComputed(key, () => new TimelineMap(this.#timeline))
     return map
   }
 

@@ -3,7 +3,7 @@ import { DiskError, isDiskFull } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import { isLoopback } from '../../base/loopback.ts'
 import { createSystem } from '../../base/system/create-system.ts'
-import { fitV8 } from '../../base/system/fit-v8.ts'
+import { fitRuntime } from '../../base/system/fit-runtime.ts'
 import { allowFreeingBuffers } from '../../base/system/free-buffer.ts'
 import { createLogger } from '../../base/system/logger.ts'
 import { memoryBytes, setProcessMemory } from '../../base/system/memory.ts'
@@ -129,7 +129,7 @@ export async function runNode(
   extraPorts: readonly number[] = [],
   warnings: Logger = logger,
 ): Promise<RunningNode> {
-  fitV8(memoryBytes(setup.config.values[MEMORY_KEY]))
+  fitRuntime(memoryBytes(setup.config.values[MEMORY_KEY]))
   allowFreeingBuffers()
   await awaitDataDirs(setup.dataDirs, logger)
 
@@ -199,7 +199,7 @@ export async function startClusterProcess(options: ProcessOptions & ClusterLayou
   allowFreeingBuffers()
   refuseTestSetUp(withContainerDefaults({ ...options, flags: { ...options.flags, ...NO_VOTERS } }, true))
   const { cluster, data, config, logger, start, fail } = await prepareCluster(options)
-  fitV8(memoryBytes(config[MEMORY_KEY]))
+  fitRuntime(memoryBytes(config[MEMORY_KEY]))
   const starting = start()
   const running = () => cluster.nodes.flatMap(({ broker }) => broker ?? [])
   end.stopWith(

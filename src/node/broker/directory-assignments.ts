@@ -121,9 +121,8 @@ export class DirectoryAssignments {
 function byDirectory(assignments: readonly Assignment[]) {
   const directories = new Map<string, Map<string, number[]>>()
   for (const { directory, topicId, index } of assignments) {
-    const topics = directories.get(directory) ?? new Map<string, number[]>()
-    directories.set(directory, topics)
-    topics.set(topicId, [...(topics.get(topicId) ?? []), index])
+    const topics = directories.getOrInsertComputed(directory, () => new Map<string, number[]>())
+    topics.getOrInsert(topicId, []).push(index)
   }
   return [...directories].map(([id, topics]) => ({
     id,

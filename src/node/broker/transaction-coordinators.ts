@@ -73,8 +73,7 @@ export class TransactionCoordinators implements TransactionPartitions {
   }
 
   #askOther(brokerId: number, request: TransactionPartitionsRequest, verifyOnly: boolean): Promise<Codes> {
-    const queue = this.#queues.get(brokerId) ?? { waiting: [], inFlight: 0 }
-    this.#queues.set(brokerId, queue)
+    const queue = this.#queues.getOrInsertComputed(brokerId, () => ({ waiting: [], inFlight: 0 }))
     return new Promise((resolve, reject) => {
       queue.waiting.push({ request, verifyOnly, resolve, reject })
       if (queue.inFlight < MAX_IN_FLIGHT) void this.#sendAll(brokerId, queue)

@@ -4,6 +4,7 @@ import { buildBatch, type RecordInput } from '../../../protocol/records/build.ts
 import { readRecords } from '../../../protocol/records/record.ts'
 import type { ShareKey, StateBatch } from '../../../protocol/share/state.ts'
 import { AssertionFailure } from '../../base/assert.ts'
+import { ownCopy } from '../../base/own-copy.ts'
 import { pause } from '../../base/time.ts'
 import type { Partition } from '../partition.ts'
 import { sizeOf } from './in-flight.ts'
@@ -148,7 +149,7 @@ class Originals {
  */
 function contentsOf(batch: BatchView): Map<number, Content> {
   if (batch.magic !== 2 || batch.isControl) return new Map()
-  const copy = (bytes: Buffer | null) => bytes && Buffer.from(bytes)
+  const copy = (bytes: Buffer | null) => bytes && ownCopy(bytes)
   const records = readRecords(batch, { maxBytes: MAX_DECOMPRESSED_BYTES, headers: false })
   return new Map(Array.from(records, ({ offset, key, value }) => [offset, { key: copy(key), value: copy(value) }]))
 }

@@ -1,6 +1,7 @@
 import { SEGMENT_STATE, type SegmentRecord } from '../../../protocol/tiered/index.ts'
 import { assert } from '../../base/assert.ts'
 import { countWhile } from '../../base/count-while.ts'
+import { ownCopy } from '../../base/own-copy.ts'
 import type { DescribedSegment, SegmentName, StoredPartition } from '../store/segment-store.ts'
 
 const { COPY_STARTED, COPY_FINISHED, DELETE_STARTED, DELETE_FINISHED } = SEGMENT_STATE
@@ -65,7 +66,7 @@ export class Catalog {
     } else if (state === COPY_FINISHED && entry.state === COPY_STARTED) {
       entry.state = state
       if (record.customMetadata !== null)
-        entry.segment = { ...entry.segment, customMetadata: Buffer.from(record.customMetadata) }
+        entry.segment = { ...entry.segment, customMetadata: ownCopy(record.customMetadata) }
       this.#finished.splice(this.#endingBelow(entry.segment.endOffset + 1), 0, entry.segment)
     } else if (state === DELETE_STARTED && entry.state !== state) {
       this.#withdraw(entry)

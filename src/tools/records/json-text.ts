@@ -26,9 +26,9 @@ export function jsonText(json: unknown, field: string, original?: Json): string 
   const refuse = (what: string) => refusal(field, what)
   if (typeof json === 'function' || typeof json === 'symbol') throw refuse(`a ${typeof json}`)
   const checked = (name: string, value: unknown, before: Json | undefined): unknown => {
-    if (typeof value === 'bigint') return new Digits(value)
+    if (typeof value === 'bigint') return digits(value)
     if (typeof value === 'number') return checkedNumber(value, before, field)
-    if (isNumber(before) && typeof value === 'string' && value === forJavaScript(before)) return new Digits(before)
+    if (isNumber(before) && typeof value === 'string' && value === forJavaScript(before)) return digits(before)
     if (types.isUint8Array(value)) return Buffer.from(value).toJSON()
     const loss = lossOf(value)
     if (loss) throw new RecordJsonError(`${name === '' ? '' : `the field ${shown(name)} of `}"${field}" has ${loss}`)
@@ -45,46 +45,27 @@ export function jsonText(json: unknown, field: string, original?: Json): string 
 const refusal = (field: string, what: string) =>
   new RecordJsonError(`"${field}" has ${what}, which JSON cannot hold; write "${field}" as a string`)
 
-function checkedNumber(value: number, before: Json | undefined, field: string): number | Digits {
+function checkedNumber(value: number, before: Json | undefined, field: string): unknown {
   if (isNumber(before) && typeof before !== 'bigint' && Number(before) === value)
-    return typeof before === 'number' ? value : new Digits(before)
+    return typeof before === 'number' ? value : digits(before)
   if (!Number.isFinite(value)) throw refusal(field, String(value))
   if (Math.abs(value) <= Number.MAX_SAFE_INTEGER || Math.abs(value) >= LEAST_EXPONENTIAL) return value
   throw new RecordJsonError(`"${field}" has a number above 2^53, which would lose digits; write it as a bigint`)
 }
 
-/** A number that JSON.stringify cannot print. */
-class Digits {
-  readonly text: string
-
-  constructor(number: unknown) {
-    this.text = String(number)
-  }
-}
+/** Stands for a number that JSON.stringify would round or refuse. */
+const digits = (number: unknown): unknown => (JSON as JSON & { rawJSON(text: string): unknown }).rawJSON(String(number))
 
 type Replace = (name: string, value: unknown, before: Json | undefined) => unknown
 
-/** Node 20 lacks JSON.rawJSON. So `Digits` are printed as strings, after a mark that the rest of the text lacks. */
 function stringify(json: unknown, original: Json | undefined, replace: Replace, onInvalidDate: () => Error): string {
-  let hasDigits = false
-  const print = (mark: string): string => {
-    const originals = original === undefined ? undefined : new Map<unknown, Json | undefined>()
-    return JSON.stringify(json, function (this: unknown, name: string, value: unknown) {
-      if (value === null && types.isDate((this as Record<string, unknown>)[name])) throw onInvalidDate()
-      const before = !originals?.size ? original : (originals.get(this) as Record<string, Json> | undefined)?.[name]
-      if (typeof value === 'object') originals?.set(value, before)
-      const replaced = replace(name, value, before)
-      if (!(replaced instanceof Digits)) return replaced
-      hasDigits = true
-      return mark && mark + replaced.text
-    })
-  }
-  const text = print('')
-  if (!hasDigits) return text
-  const taken = new Set(text.match(/"#\d+#/g))
-  let number = 0
-  while (taken.has(`"#${number}#`)) number++
-  return print(`#${number}#`).replace(new RegExp(`"#${number}#([^"]+)"`, 'g'), '$1')
+  const originals = original === undefined ? undefined : new Map<unknown, Json | undefined>()
+  return JSON.stringify(json, function (this: unknown, name: string, value: unknown) {
+    if (value === null && types.isDate((this as Record<string, unknown>)[name])) throw onInvalidDate()
+    const before = !originals?.size ? original : (originals.get(this) as Record<string, Json> | undefined)?.[name]
+    if (typeof value === 'object') originals?.set(value, before)
+    return replace(name, value, before)
+  })
 }
 
 /** Beside these, whatever can be iterated, such as a Map, has its content outside its properties. */

@@ -2,20 +2,32 @@
 import { murmur2 } from '../../../protocol/records/partitioner.ts'
 import type { DecodedRecord } from '../../../protocol/records/record.ts'
 import { MIB } from '../../base/byte-size.ts'
+import { heapLimitBytes } from '../../base/system/heap.ts'
+import { processMemory } from '../../base/system/memory.ts'
 import { withCommas } from '../../base/words.ts'
 import { mergedByTime } from './merged.ts'
+import { type Placed, ValueSpace } from './value-space.ts'
 
 export interface LatestLimits {
   /** The number of live keys, in all partitions together. */
   readonly keys: number
   /** The size of their records: keys, values and headers. */
   readonly bytes: number
+  /** The memory of the process, if that is not what the system tells. */
+  readonly memoryBytes?: number
 }
 
 const LATEST_LIMITS: LatestLimits = { keys: 1_000_000, bytes: 256 * MIB }
 
 /** What a header counts beside its name and value, since a record can have millions of empty ones. */
 const HEADER_BYTES = 64
+
+/** What a key takes on the heap beside its text, also while the records are sorted. */
+const ENTRY_BYTES = 280
+/** The records get this part of the memory that the program leaves, and of V8's heap. The rest is for garbage. */
+const USABLE = { part: 3 / 4, programBytes: 80 * MIB }
+/** This much fits anywhere, which spares a small read the look at the limits. */
+const FEW_BYTES = 8 * MIB
 
 /** The live keys exceed a limit. The message names the limit, and the caller adds what to do. */
 export class TooManyKeysError extends RangeError {}
@@ -32,18 +44,14 @@ export interface LatestRecord extends Source {
 }
 
 /**
- * Keys and headers are kept as Latin-1 strings. A slice would keep its whole batch in memory, and a small copy its pool
- * of 8 KiB.
+ * Keys and headers are kept as Latin-1 strings. A slice would keep its whole batch in memory, and a small copy its pool.
  */
-interface Entry {
+interface Entry extends Placed {
+  readonly partition: number
   readonly key: string
   readonly slot: number | string
   offset: number
   timestamp: number
-  /** Where the value lies among all values, and how many bytes are reserved for it there. */
-  start: number
-  length: number
-  room: number
   headers: readonly { readonly key: string; readonly value: string | undefined }[] | undefined
   hasAppendTime: boolean
   bytes: number
@@ -69,9 +77,6 @@ function isSame(kept: string, key: Buffer): boolean {
   return true
 }
 
-/** The values of a key vary in length. Without spare room they would keep moving, and fill the buffer again and again. */
-const roomFor = (length: number): number => length + (length >> 3)
-
 const bytesOf = (kept: string): Buffer => Buffer.from(kept, 'latin1')
 
 /**
@@ -81,15 +86,17 @@ const bytesOf = (kept: string): Buffer => Buffer.from(kept, 'latin1')
 export class LatestRecords {
   readonly #limits: LatestLimits
   readonly #topics = new Map<string, Map<number, Table>>()
-  /** An update overwrites its key's value here, since a new object for each would outlive the young generation. */
-  #values = Buffer.alloc(0)
-  #used = 0
+  readonly #values: ValueSpace
+  /** The part of `#bytes` that is on the heap. */
+  #textBytes = 0
   #size = 0
   #bytes = 0
   #keyless = 0
+  #memoryBytes: number | undefined
 
   constructor(limits: LatestLimits = LATEST_LIMITS) {
     this.#limits = limits
+    this.#values = new ValueSpace(limits.bytes)
   }
 
   /** The number of live keys. */
@@ -107,15 +114,16 @@ export class LatestRecords {
    *
    * @throws TooManyKeysError as soon as the live keys exceed a limit
    */
-  add({ topic, partition }: Source, records: Iterable<LogRecord>): void {
-    const tables = this.#topics.get(topic) ?? new Map<number, Table>()
-    const table = tables.get(partition) ?? new Map()
-    this.#topics.set(topic, tables.set(partition, table))
+  add(source: Source, records: Iterable<LogRecord>): void {
+    const { topic, partition } = source
+    const table = this.#topics
+      .getOrInsertComputed(topic, () => new Map())
+      .getOrInsertComputed(partition, () => new Map())
     for (const record of records) {
       const { key } = record
       if (key === null) this.#keyless++
       else if (record.value === null) this.#remove(table, key)
-      else this.#keep(table, key, record, topic)
+      else this.#keep(table, key, record, source)
     }
   }
 
@@ -125,13 +133,18 @@ export class LatestRecords {
     table.delete(entry.slot)
     this.#size--
     this.#bytes -= entry.bytes
+    this.#textBytes -= entry.bytes - entry.length
+    this.#values.delete(entry)
   }
 
-  #keep(table: Table, key: Buffer, { offset, timestamp, value, headers, hasAppendTime }: LogRecord, topic: string) {
+  #keep(table: Table, key: Buffer, { offset, timestamp, value, headers, hasAppendTime }: LogRecord, source: Source) {
+    const { topic, partition } = source
     let entry = find(table, key)
+    const isNew = entry === undefined
     if (entry === undefined) {
       const [text, hash] = [key.toString('latin1'), hashOf(key)]
       entry = {
+        partition,
         key: text,
         slot: table.has(hash) ? text : hash,
         offset,
@@ -139,6 +152,7 @@ export class LatestRecords {
         start: 0,
         length: 0,
         room: 0,
+        index: -1,
         headers: undefined,
         hasAppendTime: false,
         bytes: 0,
@@ -153,42 +167,28 @@ export class LatestRecords {
       throw new TooManyKeysError(`${topic} has more than ${withCommas(this.#limits.keys)} live keys`)
     if (this.#bytes > this.#limits.bytes)
       throw new TooManyKeysError(`the latest records of ${topic} take more than ${this.#limits.bytes / MIB} MiB`)
+    this.#textBytes += bytes - value!.length - (entry.bytes - entry.length)
     entry.bytes = bytes
     entry.offset = offset
     entry.timestamp = timestamp
-    this.#store(entry, value!)
+    const usedBytes = this.#values.usedBytes
+    this.#values.set(entry, value!)
+    if (isNew || headers.length > 0 || this.#values.usedBytes > usedBytes) this.#ensureFits(topic)
     entry.headers =
       headers.length === 0 ? undefined : headers.map((one) => ({ key: one.key, value: one.value?.toString('latin1') }))
     entry.hasAppendTime = hasAppendTime === true
   }
 
-  #store(entry: Entry, value: Buffer): void {
-    if (value.length > entry.room) {
-      entry.length = 0
-      if (roomFor(value.length) > this.#values.length - this.#used) this.#repack()
-      this.#place(entry, value.length)
-    }
-    entry.length = value.length
-    this.#values.set(value, entry.start)
-  }
-
-  #place(entry: Entry, length: number): void {
-    entry.start = this.#used
-    entry.room = roomFor(length)
-    this.#used += entry.room
-  }
-
-  /** Drops the bytes that no key uses. `#bytes` includes the value that is about to be stored. */
-  #repack(): void {
-    const old = this.#values
-    this.#values = Buffer.allocUnsafeSlow(Math.ceil(1.5 * this.#bytes))
-    this.#used = 0
-    for (const tables of this.#topics.values())
-      for (const table of tables.values())
-        for (const entry of table.values()) {
-          old.copy(this.#values, this.#used, entry.start, entry.start + entry.length)
-          this.#place(entry, entry.length)
-        }
+  #ensureFits(topic: string): void {
+    const heapBytes = this.#size * ENTRY_BYTES + this.#textBytes
+    const allBytes = heapBytes + this.#values.usedBytes
+    if (allBytes < FEW_BYTES) return
+    this.#memoryBytes ??= this.#limits.memoryBytes ?? processMemory().household.bytes
+    const refuse = (what: string, bytes: number) =>
+      new TooManyKeysError(`the latest records of ${topic} do not fit into ${what} of ${Math.floor(bytes / MIB)} MiB`)
+    if (allBytes > USABLE.part * (this.#memoryBytes - USABLE.programBytes))
+      throw refuse("the process's memory", this.#memoryBytes)
+    if (heapBytes > USABLE.part * heapLimitBytes()) throw refuse("V8's heap", heapLimitBytes())
   }
 
   /** Returns whether a record is still the newest of its key. */
@@ -210,14 +210,9 @@ export class LatestRecords {
         return [...table.values()]
           .filter(({ offset }) => offset >= first)
           .sort((one, other) => one.offset - other.offset)
-          .map((entry) => ({ partition, timestampMs: entry.timestamp, entry }))
       })
-      for (const { partition, entry } of mergedByTime(found, (one) => one))
-        yield {
-          topic,
-          partition,
-          record: recordOf(entry, this.#values.subarray(entry.start, entry.start + entry.length)),
-        }
+      for (const entry of mergedByTime(found, ({ partition, timestamp }) => ({ partition, timestampMs: timestamp })))
+        yield { topic, partition: entry.partition, record: recordOf(entry, this.#values.get(entry)) }
     }
   }
 }
@@ -226,7 +221,7 @@ const recordOf = ({ offset, timestamp, key, headers = [], hasAppendTime }: Entry
   offset,
   timestamp,
   key: bytesOf(key),
-  value: Buffer.from(value),
+  value,
   headers: headers.map((one) => ({ key: one.key, value: one.value === undefined ? null : bytesOf(one.value) })),
   ...(hasAppendTime && { hasAppendTime }),
 })

@@ -7,10 +7,14 @@ export function mergedByTime<Item>(
   placeOf: (item: Item) => { readonly partition: number; readonly timestampMs: number },
 ): Item[] {
   const largest: number[] = []
-  const ranked = items.map((item) => {
+  const [ranks, partitions] = [new Float64Array(items.length), new Int32Array(items.length)]
+  const order = items.map((item, at) => {
     const { partition, timestampMs } = placeOf(item)
     largest[partition] = Math.max(largest[partition] ?? timestampMs, timestampMs)
-    return { item, partition, rank: largest[partition] }
+    ranks[at] = largest[partition]
+    partitions[at] = partition
+    return at
   })
-  return ranked.sort((one, other) => one.rank - other.rank || one.partition - other.partition).map(({ item }) => item)
+  order.sort((one, other) => ranks[one]! - ranks[other]! || partitions[one]! - partitions[other]!)
+  return order.map((at) => items[at]!)
 }

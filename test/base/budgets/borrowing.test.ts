@@ -147,7 +147,7 @@ t.test('128 MiB with all features hold the producers, schemas and groups of a us
   const names = Object.keys(usualMib) as (keyof typeof usualMib)[]
   for (const name of names) fill(name, usualMib[name] * MIB)
   for (const name of names) t.ok(usualMib[name] < mibOf(name) / 2, name)
-  t.ok(memory.maxReplicas > 1000)
+  t.ok(memory.maxReplicas > 700)
 })
 
 t.test('under a limit that the kernel enforces, features give way whenever the memory is really short', async (t) => {
@@ -166,7 +166,7 @@ t.test('under a limit that the kernel enforces, features give way whenever the m
 t.test('features give way only to what has borrowed from them, and only if the memory is really short', async (t) => {
   const { memory, fill } = nodeWith(128, 1, ALL_FEATURES)
   const answers = (one = memory) => [90 * MIB, 122 * MIB, undefined].map((used) => one.displaces(8 * MIB, () => used))
-  fill('replicas', 650 * REPLICA_BYTES)
+  fill('replicas', 450 * REPLICA_BYTES)
   t.same(answers(), [false, false, false], 'nothing has borrowed')
   fill('groups')
   t.same(answers(), [false, true, false], 'groups have')

@@ -86,8 +86,8 @@ t.test('the budgets on the heap follow the smaller of the memory and the heap, a
 })
 
 t.test('a broker accepts the replicas that its memory and its heap hold', async (t) => {
-  t.ok(maxReplicasOf(householdOf(128)) > 3300)
-  t.ok(maxReplicasOf(householdOf(256)) > 11_000)
+  t.ok(maxReplicasOf(householdOf(128)) > 2300)
+  t.ok(maxReplicasOf(householdOf(256)) > 7500)
   const home = householdOf(128)
   t.ok(neededBytes(home, maxReplicasOf(home)) <= home.bytes && neededBytes(home, maxReplicasOf(home) + 1) > home.bytes)
   t.equal(maxReplicasOf(householdOf(8192, { expectedV8Bytes: 104 * MIB })), 7168)

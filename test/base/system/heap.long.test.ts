@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process'
+import { totalmem } from 'node:os'
 import t from 'tap'
 
 const MODULE = new URL('../../../src/base/system/heap.ts', import.meta.url)
@@ -12,6 +13,8 @@ t.test('the heap limit leaves out the young generation, however the size of the 
   t.equal(limitMib(['--max_old_space_size=200'], '--max-old-space-size=128'), 200)
   t.equal(limitMib(['--max-heap-size=256', '--max-semi-space-size=32']), 160)
   t.equal(Math.round(limitMib(['--max-heap-size=200'])), 180)
+  const percent = Math.min(totalmem(), process.constrainedMemory() || Infinity) / 100 / 2 ** 20
+  t.ok(Math.abs(limitMib(['--max-old-space-size-percentage=2']) - 2 * percent) < 2)
   const options = '{ eval: true, resourceLimits: { maxOldGenerationSizeMb: 100 } }'
   t.equal(limitMib([], '', `new worker_threads.Worker(${JSON.stringify(PRINT)}, ${options})`), 100)
 })

@@ -14,7 +14,7 @@ t.test('a node shows its budgets, refuses what exceeds them, and warns before it
   const first = await startBrokerProcess({ args: [...dataDir, ...withMib(128), '--topic', 'a:800', '--controls', '0'] })
   t.teardown(() => first.program.kill())
   const refused = await run(['topics', 'create', 'wide', '--partitions', '5000', '-b', first.bootstrap])
-  t.match(refused, { code: 1, stderr: /broker 1 has memory for 3\d{3} replicas; it holds 8\d\d/ })
+  t.match(refused, { code: 1, stderr: /broker 1 has memory for 2\d{3} replicas; it holds 8\d\d/ })
   await run(['produce', 'a', '-b', first.bootstrap], { input: 'record\n' })
   const address = /controls: (?:http:..)?([^\s,]+)/.exec(first.program.stdout)![1]
   const metrics = await (await fetch(`http://${address}/metrics`)).text()

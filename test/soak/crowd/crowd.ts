@@ -10,7 +10,7 @@ import { type Checks, chosen, type Outcome, type SoakRun, say, total, withNodes 
 import { Probe } from '../probe.ts'
 import { sleep, until } from '../waiting.ts'
 import { CLIENTS, connectCrowd, exchange, GREETING, PARTITIONS, TOPICS, WIDE_REQUESTS } from './requests.ts'
-import { stalledReaders } from './stalled-readers.ts'
+import { SERVED_MIB, stalledReaders } from './stalled-readers.ts'
 
 type Scene = (nodes: Nodes, checks: Checks, client: ClusterClient, probe: Probe) => Promise<void>
 
@@ -23,13 +23,18 @@ export async function crowdSoak(run: SoakRun, words: readonly string[]): Promise
     say('This test needs root on Linux.')
     return { passed: 0, failed: 1 }
   }
-  // On loopback the kernel would take megabytes for a stalled client, where a real network leaves them to the broker.
-  writeFileSync('/proc/sys/net/ipv4/tcp_wmem', '4096 16384 131072')
+  // On loopback the kernel takes megabytes for a stalled client, where a slow network leaves them to the broker.
+  const letKernelTake = (bytes: number) => writeFileSync('/proc/sys/net/ipv4/tcp_wmem', `4096 16384 ${bytes}`)
+  letKernelTake(128 * 1024)
   const cases: Record<string, () => Promise<Outcome>> = {
     requests: () => underWrites(run, `${CLIENTS} clients ask the active controller's node at once`, {}, askAtOnce),
     leaks: () => underWrites(run, 'clients leak connections, and a node restarts', FEW_DESCRIPTORS, leak),
     'stalled-300': () => stalledReaders(300),
     'stalled-3000': () => stalledReaders(3000),
+    'stalled-nearby'() {
+      letKernelTake(4 * 1024 * 1024)
+      return stalledReaders(300, SERVED_MIB).finally(() => letKernelTake(128 * 1024))
+    },
   }
   const outcomes: Outcome[] = []
   for (const name of chosen(Object.keys(cases), words)) outcomes.push(await cases[name]!())

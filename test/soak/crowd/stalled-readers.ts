@@ -16,6 +16,8 @@ const BATCH_BYTES = 1_000_000
 const BATCHES = 100
 /** What ADR 37 allows in 512 MiB: responses, TLS's copy of them, and the garbage of both. */
 const ALLOWED_MIB = { responses: 2 * 32, connection: 1 / 32 }
+/** What TLS keeps for a connection that has got a large response. */
+export const SERVED_MIB = 1 / 8
 const STALL_MS = 15_000
 
 const fetchAt = (fetchOffset: number) =>
@@ -28,7 +30,7 @@ const fetchAt = (fetchOffset: number) =>
   })
 
 /** TLS consumers fetch batches of 1 MB and stop reading, beside one that reads on. */
-export async function stalledReaders(count: number): Promise<Outcome> {
+export async function stalledReaders(count: number, connectionMiB = ALLOWED_MIB.connection): Promise<Outcome> {
   say(`# ${count} stalled TLS consumers, on a node with 512 MiB`)
   const checks = new Checks()
   const dir = mkdtempSync(join(tmpdir(), 'odradek-soak-'))
@@ -67,7 +69,7 @@ export async function stalledReaders(count: number): Promise<Outcome> {
       longestMs = Math.max(longestMs, performance.now() - lastMs)
       if (hasBatch) [batches, lastMs] = [batches + 1, performance.now()]
     }
-    const allowedMiB = Math.round(ALLOWED_MIB.responses + count * ALLOWED_MIB.connection)
+    const allowedMiB = Math.round(ALLOWED_MIB.responses + count * connectionMiB)
     checks.check(
       `anonymous memory grew from ${beforeMiB} to ${peakMiB} MiB, by at most ${allowedMiB}`,
       peakMiB - beforeMiB <= allowedMiB,

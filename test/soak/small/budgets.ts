@@ -133,6 +133,7 @@ export const fillInOrder = (
         checks.check('a known group gets a member', (await join(node, 'service')) === ErrorCode.NONE)
       checks.check('no record is lost', (await node.recordsIn('jobs', PARTITIONS)) === stored)
       await FILLERS['megabytes written and read'](node)
+      await node.checkReader(checks, stored)
       node.container.check(checks, 'a start after kill -9, and more work')
     },
   )
@@ -165,6 +166,7 @@ export const usual = (): Promise<Outcome> =>
         checks.check(`${when} kill -9, scrapes work`, !refused.includes('metrics'))
         if (refused.length > 0) say(`# refused for lack of memory: ${refused.join(', ')}`)
         checks.check('no producer is forgotten', !node.program.stderr.includes('forget their oldest'))
+        await node.checkReader(checks, 14 * PARTITIONS.length)
         node.container.check(checks, '1,200 schemas, 14 producers and 11 groups of 500 partitions')
       }
     },

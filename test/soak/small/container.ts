@@ -29,6 +29,7 @@ export class Container {
   readonly #inner: string
   readonly #sampler: NodeJS.Timeout
   #peakBytes = 0
+  #kernelBytes = 0
 
   /** @param isInherited puts the limit on the parent of the processes' cgroup, as a slice of systemd does */
   constructor(mib: number, isInherited = false) {
@@ -58,14 +59,17 @@ export class Container {
     return ['sh', '-c', 'echo $$ >"$0" && exec "$@"', join(this.#inner, 'cgroup.procs')]
   }
 
-  /** Checks that the kernel has killed nothing, and prints the peak since the last call, without the page cache. */
-  check(checks: Checks, what: string): void {
+  /** Checks that the kernel has killed nothing, and returns the peak in MiB since the last call, without the page cache. */
+  check(checks: Checks, what: string): number {
     this.#sample()
     // v1 counts a kill only in the cgroup of the process.
     const kills = this.#field(this.#cgroup.version === 1 ? this.#inner : this.#limited, this.#files.events, 'oom_kill')
-    const peak = `${Math.round(this.#peakBytes / MIB)} of ${this.mib} MiB`
+    const peakMib = Math.round(this.#peakBytes / MIB)
+    const peak = `${peakMib} of ${this.mib} MiB, ${Math.round(this.#kernelBytes / MIB)} more in the kernel`
     checks.check(`${what}: a peak of ${peak}, and no kill by the kernel`, kills === 0, () => `${kills} kills`)
     this.#peakBytes = 0
+    this.#kernelBytes = 0
+    return peakMib
   }
 
   /** Waits for the processes inside, which the caller has ended. */
@@ -79,6 +83,11 @@ export class Container {
 
   #sample(): void {
     this.#peakBytes = Math.max(this.#peakBytes, this.#field(this.#limited, 'memory.stat', this.#files.used))
+    const kernelBytes =
+      this.#cgroup.version === 1
+        ? Number(readOrNothing(join(this.#limited, 'memory.kmem.usage_in_bytes')))
+        : this.#field(this.#limited, 'memory.stat', 'kernel')
+    this.#kernelBytes = Math.max(this.#kernelBytes, kernelBytes)
   }
 
   #field(dir: string, file: string, name: string): number {

@@ -47,6 +47,7 @@ export const compaction = (keys: number): Promise<Outcome> =>
         return readFileSync(join(dir, 'cleaner-offset-checkpoint'), 'utf8')
       }
       await until(600_000, 'the log was not compacted', checkpoint, (text) => text.includes(`keys 0 ${active}`), 200)
+      await node.checkReader(checks, keys)
       node.container.check(checks, `compacted up to offset ${active}`)
     },
   )
@@ -64,7 +65,8 @@ export const recovery = (quiet: number, megabytes: number): Promise<Outcome> =>
       node.container.check(checks, 'at work')
       await node.killAndStart()
       node.container.check(checks, 'the recovery')
-      checks.check('no record is lost', (await node.recordsIn('busy', upTo(6))) === 10 * megabytes)
+      await node.checkReader(checks, 10 * megabytes)
+      node.container.check(checks, 'a consumer of all partitions')
     },
   )
 
@@ -84,7 +86,7 @@ export const refusal = (): Promise<Outcome> =>
     const { errorCode, errorMessage } = await node.tryToCreate('wide', 5000)
     checks.check(`5,000 partitions are refused: ${errorMessage}`, errorCode === ErrorCode.POLICY_VIOLATION)
     const limit = await limitOfReplicas(node)
-    checks.check(`the limit of ${limit} is above 3,300`, limit > 3300)
+    checks.check(`the limit of ${limit} is above 2,300`, limit > 2300)
     node.container.check(checks, 'the refusals')
   })
 
@@ -99,7 +101,7 @@ export async function createUntilRefused(node: SmallNode): Promise<Map<string, n
   return topics
 }
 
-/** Fills a node with as many partitions as it accepts, and writes to each. */
+/** Fills a node with as many partitions as it accepts, writes to each, and reads them all. */
 export const full = (mib: number): Promise<Outcome> =>
   withSmallNode('as many partitions as are accepted', new Container(mib), async (node, checks) => {
     await node.start()
@@ -107,18 +109,34 @@ export const full = (mib: number): Promise<Outcome> =>
     const topics = await createUntilRefused(node)
     const count = [...topics.values()].reduce((sum, size) => sum + size)
     node.container.check(checks, `${count} partitions`)
-    const records = [recordOf(null, Buffer.alloc(400))]
+    const records = [recordOf(null, Buffer.alloc(2000))]
     for (const baseSequence of upTo(3))
       for (const [name, size] of topics)
         await node.produce(name, upTo(size), { records, producerId: 1, producerEpoch: 0, baseSequence })
     node.container.check(checks, 'with records in each')
+    await node.checkReader(checks, 3 * count)
+    node.container.check(checks, 'a consumer of all partitions')
     await node.killAndStart()
     let stored = 0
     for (const [name, size] of topics) stored += await node.recordsIn(name, upTo(size))
     checks.check('no record is lost', stored === 3 * count, () => `${stored} of ${3 * count}`)
     const { errorCode } = await coordinatorOf(node)
     checks.check('a full broker still gets its topic for groups', errorCode === ErrorCode.NONE)
+    await node.checkReader(checks, 3 * count)
     node.container.check(checks, 'a start after kill -9')
+  })
+
+/** Earlier releases accepted 3,568 replicas in this memory. */
+export const overfull = (): Promise<Outcome> =>
+  withSmallNode('more partitions than are accepted', new Container(128), async (node, checks) => {
+    const partitions = upTo(3568)
+    await node.start([])
+    await node.create('wide', partitions.length)
+    await node.produce('wide', partitions, { records: [recordOf(null, Buffer.alloc(400))] })
+    await node.killAndStart()
+    checks.check('no record is lost', (await node.recordsIn('wide', partitions)) === partitions.length)
+    checks.check('the node names the memory that it needs', /need at least \d+ MiB/.test(node.program.stderr))
+    node.container.check(checks, 'the start')
   })
 
 export const coordinatorOf = (node: SmallNode) =>
@@ -161,7 +179,32 @@ export const health = (): Promise<Outcome> =>
       if (stdout === 'healthy\n') healthy++
     }
     checks.check(`${healthy} of 10 checks pass`, healthy === 10)
+    await node.checkReader(checks, 10_000)
     node.container.check(checks, 'with the checks')
+  })
+
+/** The values are just below the limit of the command. */
+export const latest = (): Promise<Outcome> =>
+  withSmallNode('consume --latest of 250 MB', new Container(512), async (node, checks) => {
+    await node.start([])
+    await node.create('state', 1)
+    for (const thousand of upTo(250)) {
+      const records = upTo(1000).map((at) => recordOf(`key-${thousand}-${at}`, Buffer.alloc(1000)))
+      await node.produce('state', [0], { records })
+    }
+    const consume = ({ prefix }: Container, flag: string) =>
+      run(['consume', 'state', flag, '-f', '.', '-b', node.bootstrap], { prefix })
+    await consume(node.container, '--exit')
+    const ownMib = node.container.check(checks, 'all records')
+    const { stdout } = await consume(node.container, '--latest')
+    checks.check('each key is printed', stdout.length === 250_000)
+    const part = ((node.container.check(checks, 'the latest records') - ownMib) * 2 ** 20) / 253_000_000
+    checks.check(`they take ${part.toFixed(2)} times their size, at most 1.3`, part <= 1.3)
+    const small = new Container(256)
+    const { stderr } = await consume(small, '--latest')
+    checks.check(`less memory gets a refusal: ${stderr.trim()}`, stderr.includes('do not fit into'))
+    small.check(checks, 'the refusal')
+    await small.remove()
   })
 
 export const released = (): Promise<Outcome> =>

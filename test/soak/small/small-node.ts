@@ -6,7 +6,7 @@ import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { createSystem } from '../../../src/base/system/create-system.ts'
 import { Peer } from '../../../src/net/peer.ts'
-import { type Program, startBrokerProcess } from '../../node/broker-process.ts'
+import { Program, startBrokerProcess } from '../../node/broker-process.ts'
 import { formatOnce } from '../../node/first-start.ts'
 import { expect } from '../content.ts'
 import { Checks, type Outcome, say } from '../outcome.ts'
@@ -30,11 +30,11 @@ export class SmallNode {
     this.container = container
   }
 
-  async start(): Promise<void> {
+  async start(prefix = this.container.prefix): Promise<void> {
     const dataDir = join(this.dir, 'data')
     if (this.args.includes('production')) formatOnce(dataDir)
     const args = ['--data-dir', dataDir, ...this.args]
-    const { program, port } = await startBrokerProcess({ args, env: this.env, prefix: this.container.prefix })
+    const { program, port } = await startBrokerProcess({ args, env: this.env, prefix })
     this.program = program
     this.bootstrap = `127.0.0.1:${port}`
     const options = {
@@ -74,6 +74,18 @@ export class SmallNode {
   async produce(name: string, partitions: readonly number[], batch: Batch): Promise<void> {
     const errorCode = await this.tryToProduce(name, partitions, batch)
     expect(errorCode === ErrorCode.NONE, () => `a write to ${name}: ${errorName(errorCode)}`)
+  }
+
+  /** Reads every partition of each topic at the same time, with a kcat for each topic. */
+  async checkReader(checks: Checks, least: number): Promise<void> {
+    const { topics } = await this.peer.send(API_KEY.METADATA, { topics: null })
+    const flags = ['-C', '-eq', '-f', '.', '-b', this.bootstrap]
+    const names = topics.map(({ name }) => name!).filter((name) => !/^_/.test(name))
+    const readers = names.map((name) => new Program({ command: ['kcat', ...flags, '-t', name] }))
+    await Promise.race([Promise.all(readers.map(({ exited }) => exited)), this.program.exited])
+    await Promise.all(readers.map((reader) => reader.kill()))
+    const read = readers.reduce((sum, { stdout }) => sum + stdout.length, 0)
+    checks.check(`kcat reads ${read} records, of at least ${least}`, read >= least)
   }
 
   /** Returns the sum of the end offsets. */

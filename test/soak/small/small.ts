@@ -2,7 +2,7 @@ import { shuffle } from '../../../src/controller/replica-placement.ts'
 import { chosen, type Outcome, type SoakRun, say, total } from '../outcome.ts'
 import { ALL_FILLERS, fillInOrder, usual } from './budgets.ts'
 import { Container } from './container.ts'
-import { compaction, full, health, recovery, refusal, released } from './one-node.ts'
+import { compaction, full, health, latest, overfull, recovery, refusal, released } from './one-node.ts'
 import { threeNodes } from './three-nodes.ts'
 import { traffic } from './traffic.ts'
 
@@ -27,6 +27,8 @@ export async function smallSoak(run: SoakRun, named: readonly string[], isShort:
     recovery: () => (isShort ? recovery(100, 200) : recovery(1000, 1500)),
     refusal,
     full: () => full(128),
+    overfull,
+    latest,
     health,
     usual,
     traffic: () => traffic(550, 'may be refused'),

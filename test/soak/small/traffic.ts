@@ -7,7 +7,7 @@ import { Onlooker } from './onlooker.ts'
 import { upTo, withSmallNode } from './small-node.ts'
 
 const TOPICS = ['orders', 'invoices']
-const LOOKS = 60
+const LOOKS_MS = 45_000
 const LOOK_EVERY_MS = 700
 
 /** About 1 MB a second, with keys that reach all partitions. */
@@ -33,14 +33,16 @@ export const traffic = (partitions: number, pages: 'may be refused' | 'must work
       const inputs = producers.map(({ child }) => Readable.from(lines()).on('data', (text) => child.stdin!.write(text)))
       try {
         let refused = 0
-        for (const _ of upTo(LOOKS)) refused += (await Promise.all([onlooker.look(), pause(LOOK_EVERY_MS)]))[0].length
+        let looks = 0
+        for (const endMs = performance.now() + LOOKS_MS; performance.now() < endMs; looks++)
+          refused += (await Promise.all([onlooker.look(), pause(LOOK_EVERY_MS)]))[0].length
         say(`# ${refused} pages and scrapes were refused for lack of memory`)
         if (pages === 'must work') checks.check('no page is refused', refused === 0)
         checks.check(
           'the clients still work',
           [...producers, ...consumers].every(({ exit }) => exit === undefined),
         )
-        node.container.check(checks, `${LOOKS} rounds of pages`)
+        node.container.check(checks, `${looks} rounds of pages`)
       } finally {
         for (const input of inputs) input.destroy()
         await Promise.all([...producers, ...consumers].map((program) => program.kill()))

@@ -88,6 +88,15 @@ t.test('the limits count live keys, and not updates or deleted keys', async (t) 
   )
 })
 
+t.test('the records are refused before they fill the memory of the process', async (t) => {
+  const latest = new LatestRecords({ keys: 1e6, bytes: 256 * 2 ** 20, memoryBytes: 96 * 2 ** 20 })
+  const add = (key: number) => latest.add(stock(0), [record(key, `k${key}`, 'x'.repeat(100_000))])
+  for (let round = 0; round < 300; round++) add(round % 100)
+  t.throws(() => {
+    for (let key = 100; key < 130; key++) add(key)
+  }, new TooManyKeysError("the latest records of stock do not fit into the process's memory of 96 MiB"))
+})
+
 t.test('values that grow, shrink and return after a deletion leave the other values alone', async (t) => {
   const change = fc.tuple(fc.constantFrom('a', 'b', 'c', 'd'), fc.option(fc.string({ maxLength: 40, size: 'max' })))
   const property = fc.property(fc.array(change, { maxLength: 60, size: 'max' }), (changes) => {

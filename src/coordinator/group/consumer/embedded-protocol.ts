@@ -4,6 +4,7 @@ import { ConsumerProtocolSubscription } from '../../../../protocol/group/consume
 import type { AnyMessage } from '../../../../protocol/schema/message.ts'
 import { Reader } from '../../../../protocol/wire/reader.ts'
 import { Writer } from '../../../../protocol/wire/writer.ts'
+import { ownCopy } from '../../../base/own-copy.ts'
 import type { PartitionList, Partitions } from '../modern/partitions.ts'
 import type { TopicDirectory } from '../ports.ts'
 
@@ -44,7 +45,7 @@ export function encodeAssignment(topics: TopicDirectory, assignment: Partitions,
   const writer = new Writer()
   writer.int16(version)
   ConsumerProtocolAssignment.encode(writer, version, { assignedPartitions })
-  return Buffer.from(writer.finishContiguous())
+  return ownCopy(writer.finishContiguous())
 }
 
 /** Replaces topic names by ids, and leaves out topics that do not exist. */

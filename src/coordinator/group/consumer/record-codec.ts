@@ -1,6 +1,7 @@
 import type { ConsumerGroupCurrentMemberAssignmentValue } from '../../../../protocol/group/consumer-group-current-member-assignment.ts'
 import type { ConsumerGroupMemberMetadataValue } from '../../../../protocol/group/consumer-group-member-metadata.ts'
 import type { GroupRecordInput, GroupRecord as WireRecord } from '../../../../protocol/group/index.ts'
+import { ownCopy } from '../../../base/own-copy.ts'
 import { ascending, fromList, type OwnedPartitions, ownedFromList, toList } from '../modern/partitions.ts'
 import { type CurrentAssignment, type MemberMetadata, sortedNames } from './member.ts'
 import { type ConsumerPart, type ConsumerRecord, consumerRecord } from './records.ts'
@@ -104,7 +105,7 @@ function metadataFromWire(value: ConsumerGroupMemberMetadataValue): MemberMetada
           // does not keep the whole batch in memory.
           protocols: classic.supportedProtocols.map(({ name, metadata }) => ({
             name,
-            metadata: Buffer.from(metadata),
+            metadata: ownCopy(metadata),
           })),
         },
   }

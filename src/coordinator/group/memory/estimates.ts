@@ -10,8 +10,10 @@ const BYTES = {
    */
   string: 64,
   character: 2,
-  /** The memory, in bytes, that an object, array or Buffer uses in addition to its contents. */
+  /** The memory, in bytes, that an object or array uses in addition to its contents. */
   object: 100,
+  /** The same for a Buffer with its ArrayBuffer. */
+  buffer: 300,
   field: 8,
   /** The memory, in bytes, that an empty group and its maps use. */
   group: 3000,
@@ -44,7 +46,7 @@ const bytesOfIds = (groupId: string, memberId = ''): number =>
 function bytesOf(value: unknown): number {
   if (typeof value === 'string') return BYTES.string + BYTES.character * value.length
   if (typeof value !== 'object' || value === null) return BYTES.field
-  if (value instanceof Uint8Array) return BYTES.object + value.length
+  if (value instanceof Uint8Array) return BYTES.buffer + value.length
   let bytes: number = BYTES.object
   for (const item of Symbol.iterator in value ? (value as Iterable<unknown>) : Object.values(value)) {
     bytes += bytesOf(item)

@@ -3,6 +3,7 @@ import type { HeartbeatRequest, HeartbeatResponse } from '../../../../protocol/a
 import type { LeaveGroupRequest, LeaveGroupResponse } from '../../../../protocol/api/13-leave-group.ts'
 import type { SyncGroupRequest, SyncGroupResponse } from '../../../../protocol/api/14-sync-group.ts'
 import { ErrorCode } from '../../../../protocol/errors.ts'
+import { ownCopy } from '../../../base/own-copy.ts'
 import { storageErrorToResponse } from '../../runtime/storage-error.ts'
 import { ClassicGroup } from '../classic/group.ts'
 import { heartbeatClassicGroup } from '../classic/heartbeat.ts'
@@ -16,9 +17,6 @@ import { type Decision, NOTHING } from '../environment.ts'
 import type { GroupShard } from '../group-shard.ts'
 import type { GroupRequestContext, MemberConnection } from '../ports.ts'
 import { type RequestDeps, spenderOf } from './deps.ts'
-
-/** Copies bytes of a request, so that the request buffer can be released. */
-const keep = (bytes: Buffer): Buffer => Buffer.from(bytes)
 
 /**
  * Serves the classic group protocol, both for classic groups and for classic members of consumer groups. JoinGroup and
@@ -43,7 +41,7 @@ export class MembershipRequests {
       if (sessionTimeoutMs < minMs || sessionTimeoutMs > maxMs) {
         return reply(joinFailed(memberId, ErrorCode.INVALID_SESSION_TIMEOUT))
       }
-      for (const protocol of request.protocols) protocol.metadata = keep(protocol.metadata)
+      for (const protocol of request.protocols) protocol.metadata = ownCopy(protocol.metadata)
       const command = toJoinCommand(request, context)
       void runtime.write(
         partitionFor(groupId),
@@ -74,7 +72,7 @@ export class MembershipRequests {
       }
       if (groupId === '') return reply(syncFailed(ErrorCode.INVALID_GROUP_ID))
       const assignments = new Map(
-        request.assignments.splice(0).map((entry) => [entry.memberId, keep(entry.assignment)]),
+        request.assignments.splice(0).map((entry) => [entry.memberId, ownCopy(entry.assignment)]),
       )
       const command = { memberId, groupInstanceId, generationId, protocolType, protocolName, assignments }
       void runtime.write(

@@ -121,8 +121,7 @@ export class ShareStateClient implements ShareStates {
     const leader = image().topics.byName.get(SHARE_STATE_TOPIC)?.partitions.get(partition)?.leader ?? NO_LEADER
     if (leader === NO_LEADER) return UNAVAILABLE
     if (leader === nodeId) return local.handle(name, key, request)
-    const broker = this.#brokers.get(leader) ?? { waiting: [], inFlight: 0 }
-    this.#brokers.set(leader, broker)
+    const broker = this.#brokers.getOrInsertComputed(leader, () => ({ waiting: [], inFlight: 0 }))
     return new Promise((resolve) => {
       broker.waiting.push({ name, key, request, resolve })
       if (broker.inFlight < MAX_IN_FLIGHT) void this.#sendAll(leader, broker)

@@ -83,8 +83,7 @@ class Resolution {
    * has finished. The repeated pair counts as compatible, because the first comparison will report any problems.
    */
   #once(reader: NamedType, writer: NamedType): Problems {
-    const byWriter = this.#known.get(reader) ?? new Map<NamedType, Problems>()
-    this.#known.set(reader, byWriter)
+    const byWriter = this.#known.getOrInsertComputed(reader, () => new Map<NamedType, Problems>())
     if (!byWriter.has(writer)) byWriter.set(writer, []).set(writer, below('', this.#named(reader, writer)))
     const problems = byWriter.get(writer)!
     this.#budget.spend(problems.length)
