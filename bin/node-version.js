@@ -2,7 +2,9 @@
 const OLDEST = 26
 
 /** The sentence for a runtime that is too old, or undefined. */
-exports.refusal =
+const refusal =
   Number.parseInt(process.versions.node, 10) < OLDEST
     ? `Odradek needs Node.js ${OLDEST} or newer, but this runtime has the version ${process.versions.node}.`
     : undefined
+
+module.exports = { refusal }

@@ -6,7 +6,7 @@
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import './prepare.js'
+import './build.js'
 import { builtVersion } from './build-version.js'
 import { repositoryUrl } from './repository.js'
 import { runScript } from './run-script.js'

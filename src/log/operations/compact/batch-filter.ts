@@ -139,6 +139,8 @@ function horizonOf({ nowMs, deleteRetentionMs }: FilterOptions): number | undefi
 function isStateOfProducer(batch: BatchView, producers: ReadonlyMap<number, ProducerEntry>): boolean {
   const producer = batch.hasProducerId ? producers.get(batch.producerId) : undefined
   if (producer === undefined) return false
-  if (producer.lastOffset >= 0) return producer.batches.some(({ lastOffset }) => lastOffset === batch.lastOffset)
+  // The transaction of a batch that is compacted has ended, so its producer has got all answers.
+  const kept = batch.isTransactional ? producer.batches.slice(-1) : producer.batches
+  if (kept.length > 0) return kept.some(({ lastOffset }) => lastOffset === batch.lastOffset)
   return batch.isControl && batch.producerEpoch === producer.epoch
 }

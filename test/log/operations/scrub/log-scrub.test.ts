@@ -108,7 +108,7 @@ t.test('a round finds no flaw if compaction removes an aborted transaction that 
   const resources = { slices: w.slices, maxKeyBytes: 1e6, loadFactor: 0.9, maxBytesPerSecond: Number.MAX_VALUE }
   await endSegment(batch({ ...producer, baseSequence: 0, isTransactional: true }))
   await endSegment(buildMarker({ ...producer, isCommit: false, coordinatorEpoch: 0, timestamp: NOW_MS }), 'coordinator')
-  await endSegment(batch({ ...producer, producerEpoch: 1, baseSequence: 0 }))
+  await endSegment(batch({ ...producer, baseSequence: 1 }))
 
   const scrubSegment = log.repair.scrub.bind(log.repair)
   log.repair.scrub = async (...args) => {
