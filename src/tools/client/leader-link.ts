@@ -22,6 +22,8 @@ export class LeaderLink {
   readonly #nodeId: number
   readonly #maxBytes: number
   #bytesInFlight = 0
+  /** What has been answered since the link was last idle. */
+  #carriedBytes = 0
   /** When the oldest request in flight got its turn. */
   #turnMs = 0
   #watch: Timer | undefined
@@ -57,13 +59,16 @@ export class LeaderLink {
       this.#watch?.cancel()
       this.#watch = undefined
       if (this.#bytesInFlight > 0) this.#nextTurn(connection)
+      else this.#carriedBytes = 0
     }
   }
 
   #resize(bytes: number, tookMs: number): void {
+    this.#carriedBytes += bytes
+    const proven = GROWTH * this.#carriedBytes
     const fitting = (bytes * this.#client.timeoutMs) / MARGIN / tookMs
     // A small request that is answered in time says nothing against a larger one.
-    const next = fitting < bytes ? fitting : Math.max(this.requestBytes, Math.min(fitting, GROWTH * bytes))
+    const next = fitting < bytes ? fitting : Math.max(this.requestBytes, Math.min(fitting, proven))
     this.requestBytes = Math.floor(Math.min(Math.max(next, SMALL_BATCH_BYTES), this.#maxBytes))
   }
 
