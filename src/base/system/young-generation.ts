@@ -14,7 +14,7 @@ const PART_OF_MEMORY = 1 / 64
  * so the library must not call it.
  */
 export function limitYoungGeneration(memoryBytes = Number.POSITIVE_INFINITY): void {
-  if (hasSemiSpaceFlag()) return
+  if (hasSemiSpaceFlag() || 'bun' in process.versions || 'deno' in process.versions) return
   const oldBytes = chosenOldSpaceBytes() ?? Number.POSITIVE_INFINITY
   const maxBytes = Math.min(PART_OF_OLD_SPACE * oldBytes, PART_OF_MEMORY * memoryBytes, MAX_SEMI_SPACE_BYTES)
   let v8: typeof import('node:v8') | undefined

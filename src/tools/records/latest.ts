@@ -49,7 +49,6 @@ export interface LatestRecord extends Source {
 interface Entry extends Placed {
   readonly partition: number
   readonly key: string
-  readonly slot: number | string
   offset: number
   timestamp: number
   headers: readonly { readonly key: string; readonly value: string | undefined }[] | undefined
@@ -130,7 +129,8 @@ export class LatestRecords {
   #remove(table: Table, key: Buffer): void {
     const entry = find(table, key)
     if (entry === undefined) return
-    table.delete(entry.slot)
+    const hash = hashOf(key)
+    table.delete(table.get(hash) === entry ? hash : entry.key)
     this.#size--
     this.#bytes -= entry.bytes
     this.#textBytes -= entry.bytes - entry.length
@@ -146,7 +146,6 @@ export class LatestRecords {
       entry = {
         partition,
         key: text,
-        slot: table.has(hash) ? text : hash,
         offset,
         timestamp,
         start: 0,
@@ -157,7 +156,7 @@ export class LatestRecords {
         hasAppendTime: false,
         bytes: 0,
       }
-      table.set(entry.slot, entry)
+      table.set(table.has(hash) ? text : hash, entry)
       this.#size++
     }
     let bytes = key.length + value!.length

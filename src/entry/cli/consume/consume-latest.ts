@@ -1,4 +1,6 @@
 import type { DecodedRecord } from '../../../../protocol/records/record.ts'
+import { memoryBytes } from '../../../base/system/memory.ts'
+import { limitYoungGeneration } from '../../../base/system/young-generation.ts'
 import { count, printable } from '../../../base/words.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { heldBackText, heldBackUntil, transactionalIdAt } from '../../../tools/client/held-back.ts'
@@ -24,6 +26,8 @@ export async function consumeLatest(
   names: readonly string[],
 ): Promise<void> {
   const partitions = await retrying(client, () => namedPartitions(client, names))
+  // Each new key survives, which would make V8 enlarge the young generation to 96 MiB.
+  limitYoungGeneration(memoryBytes())
   const latest = new LatestRecords()
   const fold = async (positions: readonly Position[]) => {
     for await (const { position, records } of new TopicReader(client, positions, readerOptions(range)).toEnd()) {
