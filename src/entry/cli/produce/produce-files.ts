@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import { access, constants, readFile, stat } from 'node:fs/promises'
 import { CommandError } from '../common/command-error.ts'
 import { MAX_RECORD_BYTES } from './lines.ts'
@@ -15,6 +16,13 @@ async function checkFile(path: string): Promise<void> {
   await access(path, constants.R_OK)
 }
 
+/** A named pipe can keep a read waiting, which the `signal` of `readFile` does not end. */
+function readUntil(path: string, stop: AbortSignal): Promise<Buffer | undefined> {
+  const { promise: stopped, resolve } = Promise.withResolvers<undefined>()
+  const listener = addAbortListener(stop, () => resolve(undefined))
+  return Promise.race([readFile(path), stopped]).finally(() => listener[Symbol.dispose]())
+}
+
 /** Checks all files before the first is written, and then reads one at a time. */
 export async function recordsOfFiles(
   paths: readonly string[],
@@ -25,7 +33,8 @@ export async function recordsOfFiles(
   return async function* records(stop) {
     for (const [at, place] of paths.entries()) {
       if (stop.aborted) return
-      const bytes = await readFile(place).catch(refusal(place))
+      const bytes = await readUntil(place, stop).catch(refusal(place))
+      if (bytes === undefined) return
       const value = bytes.length === 0 && options.tombstones ? null : bytes
       yield [
         {

@@ -1,4 +1,6 @@
 // Which lines the two producers store, where, and what they say about the others.
+import { execFileSync } from 'node:child_process'
+import { open } from 'node:fs/promises'
 import { PassThrough } from 'node:stream'
 import t from 'tap'
 import { startCluster } from '../../../../src/entry/library/start-cluster.ts'
@@ -28,6 +30,19 @@ for (const [command, signal] of [
     t.match(program.stderr, /the last line is left out.*Stored: lines 1 to 3\./s)
   })
 }
+
+t.test('a signal ends the wait for a named pipe, and the files before it are stored', async (t) => {
+  const { argsOf, stored } = await brokerFor(t, { a: 1 })
+  const dir = t.testdir({ first: '1' })
+  execFileSync('mkfifo', [`${dir}/pipe`])
+  const program = new Program({ args: [...argsOf('produce a'), '--file', `${dir}/first`, '--file', `${dir}/pipe`] })
+  t.teardown(() => program.kill())
+  // This waits until the command opens the other end.
+  await using _ = await open(`${dir}/pipe`, 'w')
+  program.signal('SIGTERM')
+  t.match(await program.exited, { signal: 'SIGTERM' })
+  t.same(await stored(), ['1'])
+})
 
 t.test('a second signal ends a producer that waits, with a true count', async (t) => {
   const { broker, faults, argsOf } = await brokerFor(t, { a: 1 })
