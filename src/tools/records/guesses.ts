@@ -34,6 +34,14 @@ export const isPlainInteger = (bytes: Buffer, part: RecordPart): boolean =>
 export const mayFitByChance = (bytes: Buffer, payload: Buffer, part: RecordPart): boolean =>
   payload.length < bytes.length && (part === 'key' || bytes.length === 8)
 
+const FAILED_RECORDS = /(?:^|[._-])(?:dl[tq]|dead[._-]?letters?|retry)(?:[._-]|$)|^error\./i
+
+/** Whether a topic is `source`, or is named like its mirror, or like a topic for its dead letters or retries. */
+function holdsRecordsOf(topic: string, source: string): boolean {
+  const words = (name: string) => `.${name.replace(/[_-]/g, '.')}.`
+  return `.${topic}`.endsWith(`.${source}`) || (FAILED_RECORDS.test(topic) && words(topic).includes(words(source)))
+}
+
 /**
  * Decides on bytes for which `mayFitByChance` holds, by the subjects of the schema that they seem to name. Returns the
  * reason not to trust the schema, if there is one.
@@ -47,7 +55,8 @@ export function doubtOf(
   const isPlausible = (subject: string): boolean => {
     const name = subject.replace(/^:\.[^:]*:/, '')
     if (bytes.length !== 8) return !name.endsWith('-value')
-    if (/-(?:key|value)$/.test(name)) return name === `${topic}-${part}`
+    const [, source, ofPart] = /^(.*)-(key|value)$/.exec(name) ?? []
+    if (source !== undefined) return ofPart === part && holdsRecordsOf(topic, source)
     // A subject that is named after its record may serve any topic, but far more keys of this size are a Long.
     return part === 'value' || name.startsWith(`${topic}-`)
   }

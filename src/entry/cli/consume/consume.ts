@@ -8,7 +8,7 @@ import { progress } from '../common/progress.ts'
 import { withClient } from '../common/with-client.ts'
 import { formatsOption, statedFormatsOf } from '../formats-option.ts'
 import { registryClient, registryOptions } from '../registry-options.ts'
-import { RecordDecoder } from './consume-decode.ts'
+import { doubtedKeyWarner, RecordDecoder } from './consume-decode.ts'
 import { consumeLatest } from './consume-latest.ts'
 import { consume, consumeInGroup, namesOf } from './consume-loops.ts'
 import { FORMAT_TOKENS, recordFormat } from './consume-output.ts'
@@ -137,8 +137,9 @@ async function printRecords(args: ConsumeArguments): Promise<void> {
       '--latest cannot be combined with --group, since it needs all records of a key: leave out one of them.',
     )
   const decodes = options.decode || options.timesAsText || (options.schemaRegistry ?? options.formats) !== undefined
+  const serdesOptions = { timesAsText: options.timesAsText, onDoubtedKey: doubtedKeyWarner() }
   const decoder = decodes
-    ? new RecordDecoder(new Serdes(await statedFormatsOf(options), registryClient(options), options), options)
+    ? new RecordDecoder(new Serdes(await statedFormatsOf(options), registryClient(options), serdesOptions), options)
     : undefined
   const printer = new Printer({
     format: recordFormat(options),
