@@ -205,15 +205,15 @@ cd "$project" || exit 1
 if has_conda; then
   check 'actionlint is installed' conda actionlint actionlint
   check 'the workflows pass actionlint' "$tools/actionlint/bin/actionlint" "$clone"/.github/workflows/*.yml
-  # The Bun of conda-forge is too old.
-  bun=$tools/bun-1.5/node_modules/.bin/bun
+  # Those of conda-forge are too old.
+  bun=$tools/bun-1.5/node_modules/.bin/bun deno=$tools/deno-2.9/node_modules/.bin/deno
   [ -x "$bun" ] || check 'Bun is installed' npm install --prefix "$tools/bun-1.5" bun@1.5.0
-  check 'Deno is installed' conda deno deno
+  [ -x "$deno" ] || check 'Deno is installed' npm install --prefix "$tools/deno-2.9" deno@2.9
   check 'Node 26.0 is installed' install_node 26.0.0 && runtime 'Node 26.0' "$(node_of 26.0.0)"
   runtime "Bun $("$bun" --version)" "$bun"
-  runtime "$("$tools/deno/bin/deno" -V)" "$tools/deno/bin/deno" run --allow-all
+  runtime "$("$deno" -V)" "$deno" run --allow-all
   check 'Bun: TLS' briefly "$bun" tls.mjs
-  check 'Deno: TLS' briefly "$tools/deno/bin/deno" run --allow-all tls.mjs
+  check 'Deno: TLS' briefly "$deno" run --allow-all tls.mjs
   commands[bun]=$bun
 else
   skip 'Bun, Deno, other versions of Node and actionlint' "$without_conda"
