@@ -128,7 +128,7 @@ export class BatchSender {
   constructor(client: Client, options: SenderOptions) {
     this.#client = client
     this.#options = options
-    this.limits = new TopicLimits(client, options.acks === ACKS.NONE)
+    this.limits = new TopicLimits(client)
     this.retryOptions = { forMs: options.retryForMs ?? client.timeoutMs }
     this.#retries = new Retries(client, { ...this.retryOptions, passes })
     if (options.acks !== ACKS.ALL || options.isIdempotent === false) this.#identity = null
@@ -265,7 +265,9 @@ export class BatchSender {
       if (error === undefined) this.#confirmed({ queue, item })
       else this.#failed({ queue, item }, error, recordErrors)
     }
-    if (this.#options.acks === ACKS.NONE) await this.#giveUpUnknown(request, answers[0]!.error)
+    const unknown = request.filter(({ item }) => item.mayBeStored)
+    if (this.#options.acks === ACKS.NONE && unknown.length > 0)
+      await this.#giveUpUnknown(unknown, answers[request.indexOf(unknown[0]!)]!.error!)
     this.#options.onSent?.(this.sent)
   }
 
@@ -280,7 +282,11 @@ export class BatchSender {
 
   async #exchange(leaderId: number, request: readonly Sending[]): Promise<Answer[]> {
     const { topic, partition } = request[0]!.queue
-    const isOneWay = this.#options.acks === ACKS.NONE
+    // Only a response tells that a batch is above an unknown limit. It takes no longer than the check of a one-way request.
+    const needsResponse =
+      this.#options.acks === ACKS.NONE && request.some(({ queue }) => !this.limits.isKnown(queue.topic))
+    const acks = needsResponse ? ACKS.LEADER : this.#options.acks
+    const isOneWay = acks === ACKS.NONE
     let isSent = false
     try {
       const leader = await leaderOf(this.#client, { topic, partition, leaderId })
@@ -292,7 +298,7 @@ export class BatchSender {
       // Batches are cut by their size before compression.
       const bytes = request.reduce((sum, { item }) => sum + item.batch.sizeBytes, 0)
       const outcomes = await this.#linkTo(leaderId).carry(leader, { bytes, isOneWay }, (limitMs) =>
-        produceBatches(leader, batches, { ...this.#options, limitMs }),
+        produceBatches(leader, batches, { ...this.#options, acks, limitMs }),
       )
       return outcomes.map((one) => {
         if (hasSucceeded(one)) return {}
@@ -379,8 +385,7 @@ export class BatchSender {
     }
   }
 
-  async #giveUpUnknown(request: readonly Sending[], error: Error | undefined): Promise<void> {
-    if (error === undefined || !request[0]!.item.mayBeStored) return
+  async #giveUpUnknown(request: readonly Sending[], error: Error): Promise<void> {
     const numbers = request.flatMap(({ item }) => item.batch.numbers)
     this.#options.onLoss({ kind: 'unconfirmed', numbers, reason: unknownOutcome(request, error) })
     for (const sending of request) this.#replace(sending, [])

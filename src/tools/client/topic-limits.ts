@@ -2,7 +2,6 @@ import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { withCommas } from '../../base/words.ts'
 import type { Client } from './client.ts'
 import { topicConfigs } from './configs.ts'
-import { SMALL_BATCH_BYTES } from './leader-link.ts'
 import { retrying } from './retry.ts'
 
 /** The size of a batch before compression, unless its topic allows less. A larger record has a batch of its own. */
@@ -11,15 +10,12 @@ export const BATCH_BYTES: number = 512 * 1024
 /** What a producer has learned about the size of the batches that its topics take. */
 export class TopicLimits {
   readonly #client: Client
-  readonly #fallbackBytes: number
   readonly #batchBytes = new Map<string, number>()
   /** Has no entry for a topic whose configs this client may not read. */
   readonly #configured = new Map<string, number>()
 
-  /** @param isOneWay with acks=0, no response says that a batch is too large */
-  constructor(client: Client, isOneWay: boolean) {
+  constructor(client: Client) {
     this.#client = client
-    this.#fallbackBytes = isOneWay ? SMALL_BATCH_BYTES : BATCH_BYTES
   }
 
   batchBytes(topic: string): number {
@@ -31,7 +27,7 @@ export class TopicLimits {
     this.#batchBytes.set(topic, Math.min(Math.floor(bytes / 2), this.batchBytes(topic)))
   }
 
-  /** Reads the topic's `max.message.bytes`. If that fails, one-way batches become as small as the Java client's. */
+  /** Reads the topic's `max.message.bytes`, if this client may. */
   async lookUp(topic: string): Promise<void> {
     this.#configured.delete(topic)
     try {
@@ -41,7 +37,11 @@ export class TopicLimits {
     } catch (error) {
       if (!(error instanceof ExpectedError)) throw error
     }
-    this.#batchBytes.set(topic, Math.min(this.#configured.get(topic) ?? this.#fallbackBytes, BATCH_BYTES))
+    this.#batchBytes.set(topic, Math.min(this.#configured.get(topic) ?? BATCH_BYTES, BATCH_BYTES))
+  }
+
+  isKnown(topic: string): boolean {
+    return this.#configured.has(topic)
   }
 
   /** Returns whether a batch is above the limit that `lookUp` has found. */

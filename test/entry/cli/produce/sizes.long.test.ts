@@ -85,3 +85,20 @@ t.test('with acks=0, all lines are stored under a quota whose throttle outlasts 
   t.match(await run('produce a --acks 0 --timeout 500', lines.join('\n')), { code: 0, stderr: /^$/ })
   t.ok((await stored()).join() === lines.join())
 })
+
+t.test(
+  'with acks=0 and no right to read the limit, requests are large, and no line is lost to a small limit',
+  async (t) => {
+    const { broker, faults, run } = await brokerFor(t, { a: 1, small: { config: { 'max.message.bytes': 1000 } } })
+    faults.error('DescribeConfigs', 'TOPIC_AUTHORIZATION_FAILED')
+    const requests = faults.delay('Produce', 1, { topic: 'a' })
+    t.match(await run('produce a --acks 0', numbered(50_000, 100).join('\n')), { code: 0 })
+    t.ok(requests.hits < 30, `${requests.hits} requests for 5 MB`)
+    const lines = numbered(500, 100)
+    t.match(await run('produce small --acks 0', lines.join('\n')), { code: 0, stderr: /^$/ })
+    t.same(
+      (await broker.messages('small')).map(({ value }) => value),
+      lines,
+    )
+  },
+)
