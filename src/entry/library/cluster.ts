@@ -12,7 +12,7 @@ import type { Node } from '../../node/node.ts'
 import type { NodeComponents } from '../../node/node-components.ts'
 import { withRecoveryDefault } from '../../node/recovery/production-mark.ts'
 import { beforeLogsLoad, beforeQuorumOpens } from '../../node/recovery/recovery.ts'
-import { httpListenersOf } from '../../node/recovery/taken-ports.ts'
+import { httpListenersOf, refuseSharedPorts } from '../../node/recovery/taken-ports.ts'
 import {
   commonClusterId,
   nodeDirectory,
@@ -237,6 +237,7 @@ export class Cluster {
       const { host = 'localhost' } = this.#setup
       const addresses = this.brokers.map(({ port }) => ({ name: CLIENT_LISTENER, host, port }))
       const ofHttp = this.nodes.flatMap((node, at) => httpListenersOf(this.#common, this.brokers.includes(node), at))
+      refuseSharedPorts([...addresses, ...ofHttp])
       const start = { system: this.#system, config: this.#common, logger: this.#warnings }
       await beforeLogsLoad(start, { dirs: this.dataDirs, addresses: [...addresses, ...ofHttp] })
       storeLayout(this.#system.disk, this.#setup.dataDir, this.#setup)

@@ -6,6 +6,7 @@ import { isWildcard, type ListenerSpec } from '../../net/listener.ts'
 import { NetServer } from '../../net/server.ts'
 import { ANONYMOUS } from '../../security/principal.ts'
 import type { BrokerConfig } from '../config/config.ts'
+import { ConfigError } from '../config/config-sources.ts'
 import { refuseLockedDirs } from '../storage/start-checks.ts'
 
 const CONNECT_TIMEOUT_MS = 500
@@ -29,6 +30,21 @@ export function httpListenersOf(config: BrokerConfig, isBroker: boolean, at = 0)
     const { host = '', port = 0 } = parseHttpAddress(config[key] ?? '') ?? {}
     return port === 0 ? [] : { key, host, port: port + at }
   })
+}
+
+/** Refuses a cluster in one process that would take one port twice, since its nodes count the ports up. */
+export function refuseSharedPorts(addresses: readonly WantedAddress[]): void {
+  const nameOf = (address: WantedAddress) => ('key' in address ? address.key : 'clients')
+  const hostOf = ({ host }: WantedAddress) => (host === 'localhost' ? '127.0.0.1' : host)
+  const overlap = (one: WantedAddress, other: WantedAddress) =>
+    hostOf(one) === hostOf(other) || isWildcard(one.host) || isWildcard(other.host)
+  for (const [at, one] of addresses.entries()) {
+    const other = addresses.slice(0, at).find((each) => each.port === one.port && overlap(one, each))
+    if (other && one.port !== 0)
+      throw new ConfigError(
+        `port ${one.port} would serve both ${nameOf(other)} and ${nameOf(one)}, since each further node takes the next port. Choose ports that lie further apart`,
+      )
+  }
 }
 
 /** Refuses a start on existing `dirs` if another program has one of its ports. */
