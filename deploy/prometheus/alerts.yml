@@ -265,8 +265,13 @@ groups:
 
       - alert: OdradekLagGrows
         expr: |
-          min by (job, consumergroup, topic) (min_over_time(kafka_consumergroup_lag_sum{job=~".*odradek.*"}[5m]))
-          > max by (job, consumergroup, topic) (max_over_time(kafka_consumergroup_lag_sum[5m] offset 10m))
+          (
+            min by (job, consumergroup, topic) (min_over_time(kafka_consumergroup_lag_sum{job=~".*odradek.*"}[5m]))
+            or min by (job, consumergroup, topic) (min_over_time(odradek_consumergroup_least_lag[5m]))
+          ) > (
+            max by (job, consumergroup, topic) (max_over_time(kafka_consumergroup_lag_sum[5m] offset 10m))
+            or max by (job, consumergroup, topic) (max_over_time(odradek_consumergroup_least_lag[5m] offset 10m))
+          )
           > 1000
           unless on (job, consumergroup, topic) last_over_time(odradek_consumergroup_unsubscribed[5m])
         for: 10m

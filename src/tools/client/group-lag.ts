@@ -5,7 +5,7 @@ import type { GroupInfo } from './group-types.ts'
 import { describeGroup } from './groups.ts'
 import { askAll } from './in-parts.ts'
 import { type FoundOffset, OFFSET_OF, tryOffsetsAt } from './offsets.ts'
-import { byTopicAndPartition, ledPartitions, partitionKey } from './topic-partitions.ts'
+import { byTopicAndPartition, ledPartitions, partitionKey, type TopicPartition } from './topic-partitions.ts'
 
 interface GroupRow {
   readonly topic: string | null
@@ -44,18 +44,32 @@ type Committed = Awaited<ReturnType<typeof offsetsOfGroup>>
  * Describes each group as a table. Each partition has a row with its offsets and its owner. A member without partitions
  * gets a row with no offsets. In a share group a partition can have several owners: each gets a row, but the offsets
  * are shown only once.
+ *
+ * @param scope `own` has only the assigned and committed partitions, as in Kafka's tool, and `all` each partition of the
+ *   topics that the group reads or has committed
  */
-export async function describedGroups(client: Client, found: readonly FoundGroup[]): Promise<DescribedGroup[]> {
+export async function describedGroups(
+  client: Client,
+  found: readonly FoundGroup[],
+  scope: 'own' | 'all' = 'own',
+): Promise<DescribedGroup[]> {
   const committed = await askAll(found, ({ connection, group }) => offsetsOfGroup(connection, group))
-  const assigned = found.flatMap(({ group }) => group.members.flatMap(({ partitions }) => partitions))
-  const shown = new Set([...committed.flat(), ...assigned].map(partitionKey))
-  const led = ledPartitions(await client.topics(null)).filter((partition) => shown.has(partitionKey(partition)))
+  const existing = ledPartitions(await client.topics(null))
+  const byTopic = Map.groupBy(scope === 'all' ? existing : [], ({ topic }) => topic)
+  const listed = found.map(({ group }, at): TopicPartition[] => {
+    const own = [...committed[at]!, ...group.members.flatMap(({ partitions }) => partitions)]
+    const topics = new Set([...own.map(({ topic }) => topic), ...group.topics])
+    return [...own, ...[...topics].flatMap((topic) => byTopic.get(topic) ?? [])]
+  })
+  const shown = new Set(listed.flat().map(partitionKey))
+  const led = existing.filter((partition) => shown.has(partitionKey(partition)))
   const { found: ends } = await tryOffsetsAt(client, led, OFFSET_OF.LATEST)
-  return found.map(({ group }, at) => tableOf(group, committed[at]!, ends))
+  return found.map(({ group }, at) => tableOf(group, listed[at]!, committed[at]!, ends))
 }
 
 function tableOf(
   { groupId: group, state, members, type }: GroupInfo,
+  listed: readonly TopicPartition[],
   committed: Committed,
   ends: ReadonlyMap<string, FoundOffset>,
 ): DescribedGroup {
@@ -64,7 +78,7 @@ function tableOf(
   const assigned = members.flatMap((member) => member.partitions.map((partition) => ({ ...partition, member })))
   const owners = new Map(assigned.map((one) => [partitionKey(one), one.member]))
   const offsets = new Map(committed.map((one) => [partitionKey(one), one.offset]))
-  const shown = new Map([...committed, ...assigned].map((one) => [partitionKey(one), one]))
+  const shown = new Map(listed.map((one) => [partitionKey(one), one]))
   const rows = [...shown.values()].sort(byTopicAndPartition).map((one): GroupRow => {
     const key = partitionKey(one)
     const currentOffset = offsets.get(key) ?? null

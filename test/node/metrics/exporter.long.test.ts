@@ -45,7 +45,8 @@ t.test('the coordinator reports lag from the offsets of the leaders, and each se
     '4: g orders 2 = 27',
     '4: odd orders 1 = 0',
   ])
-  t.same(series('kafka_consumergroup_lag_sum'), ['4: g orders = 54', '4: odd orders = 0'])
+  t.same(series('kafka_consumergroup_lag_sum'), ['4: g orders = 54'])
+  t.same(series('odradek_consumergroup_least_lag'), ['4: odd orders = 0'], 'records wait without a commit')
   t.same(series('kafka_consumergroup_current_offset_sum'), ['4: g orders = 6', '4: odd orders = 25'])
   t.same(series('kafka_consumergroup_members'), ['4: g = 0', '4: odd = 0'])
   t.same(series('kafka_topic_partitions').sort(), ['1: __consumer_offsets = 1', '1: orders = 3'])
@@ -72,7 +73,7 @@ t.test('a coordinator that is cut off leaves its groups to its successor', async
   for (const { host } of cluster.nodes) cluster.world.extraLatencyMs.set(`n4 ${host}`, 600_000)
   await cluster.world.run(15_000)
   const series = await scrape()
-  t.same(series('kafka_consumergroup_lag_sum'), ['2: g orders = 9'])
+  t.same(series('odradek_consumergroup_least_lag'), ['2: g orders = 9'])
   t.same(series('kafka_consumergroup_members'), ['2: g = 0'])
 })
 

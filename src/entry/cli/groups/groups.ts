@@ -1,4 +1,4 @@
-import { printable } from '../../../base/words.ts'
+import { count, printable } from '../../../base/words.ts'
 import { type DescribedGroup, describedGroups, findGroups } from '../../../tools/client/group-lag.ts'
 import { deleteGroups, listGroups } from '../../../tools/client/groups.ts'
 import { checkAll } from '../../../tools/client/outcomes.ts'
@@ -29,7 +29,7 @@ async function list({ bootstrapServer, json }: JsonArguments): Promise<void> {
 
 async function describe({ bootstrapServer, groups, json }: ArgumentsOf<typeof describeOptions>): Promise<void> {
   await withClient(bootstrapServer, async (client) => {
-    const described = await describedGroups(client, await findGroups(client, groups))
+    const described = await describedGroups(client, await findGroups(client, groups), 'all')
     process.stdout.write(json ? jsonLine(described) : described.map(groupText).join(''))
   })
 }
@@ -47,7 +47,9 @@ const COLUMNS = [
 
 function groupText({ group, state, members, partitions }: DescribedGroup): string {
   const rows = partitions.map((row) => [group, ...Object.values(row).map((value) => value ?? '-')])
-  return `Group ${printable(group)}: ${state}, ${members} members\n${rows.length > 0 ? table(COLUMNS, rows) : ''}`
+  const unknown = partitions.filter(({ lag, logEndOffset }) => lag === null && logEndOffset).length
+  const note = unknown > 0 ? `The lag is unknown in ${count(unknown, 'partition')} without a commit.\n` : ''
+  return `Group ${printable(group)}: ${state}, ${members} members\n${rows.length > 0 ? table(COLUMNS, rows) : ''}${note}`
 }
 
 async function remove({ bootstrapServer, groups }: ArgumentsOf<typeof groupNames>): Promise<void> {

@@ -36,7 +36,10 @@ export async function exporterMetrics(
   await each(groups.positions(), ({ offsets }) => {
     for (const commit of offsets) wanted.set(keyOf(commit.topic, commit.partition), commit)
   })
-  const ends = await highWatermarks([...wanted.values()], { client, image, timers: time.timers })
+  const ofTopics = [...new Set(wanted.values().map(({ topic }) => topic))].flatMap((topic) =>
+    Array.from(image.topics.byName.get(topic)?.partitions.values() ?? [], ({ index }) => ({ topic, partition: index })),
+  )
+  const ends = await highWatermarks(ofTopics, { client, image, timers: time.timers })
 
   // The series are added in the order of their importance, because the limit drops the last ones.
   const series = new LimitedSeries(maxSeries)
@@ -44,7 +47,7 @@ export async function exporterMetrics(
     series.add([
       { labels: { id: String(nodeId), address: formatHostPort(advertised) }, values: { kafka_broker_info: 1 } },
     ])
-  await each(groups.positions(), (group) => series.add(groupTotalRows(group, ends)))
+  await each(groups.positions(), (group) => series.add(groupTotalRows(group, ends, image)))
   // The alert for stuck groups needs the lags of single partitions, and many of these must not displace the topics.
   const forTopics = series.room / 2
   const postponed = new Set<string>()
@@ -62,7 +65,7 @@ export async function exporterMetrics(
     gauge(
       'odradek_metrics_unknown_lag_partitions',
       'Partitions without a lag, because no leader has told their high watermark.',
-      wanted.size - ends.size,
+      [...wanted.keys()].filter((key) => !ends.has(key)).length,
     ),
   ]
 }

@@ -14,18 +14,36 @@ function lagOf({ topic, partition, offset }: CommittedOffset, ends: HighWatermar
 const sumIfKnown = (values: readonly (number | undefined)[]): number | undefined =>
   values.reduce((sum, value) => (sum === undefined || value === undefined ? undefined : sum + value), 0)
 
-export const groupTotalRows = ({ groupId, members, offsets, hasLeft }: GroupPosition, ends: HighWatermarks): Row[] => [
+/** Returns the partitions of a topic in which a group has no commit. */
+function uncommittedIn(topic: string, commits: readonly CommittedOffset[], { topics }: MetadataImage): number[] {
+  const committed = new Set(commits.map(({ partition }) => partition))
+  return [...(topics.byName.get(topic)?.partitions.values() ?? [])].flatMap(({ index }) =>
+    committed.has(index) ? [] : index,
+  )
+}
+
+export const groupTotalRows = (
+  { groupId, members, offsets, hasLeft }: GroupPosition,
+  ends: HighWatermarks,
+  image: MetadataImage,
+): Row[] => [
   { labels: { consumergroup: groupId }, values: { kafka_consumergroup_members: members } },
   ...Array.from(
     Map.groupBy(offsets, ({ topic }) => topic),
-    ([topic, commits]) => ({
-      labels: { consumergroup: groupId, topic },
-      values: {
-        kafka_consumergroup_current_offset_sum: sumIfKnown(commits.map(({ offset }) => Number(offset))),
-        kafka_consumergroup_lag_sum: sumIfKnown(commits.map((commit) => lagOf(commit, ends))),
-        odradek_consumergroup_unsubscribed: hasLeft(topic) ? 1 : undefined,
-      },
-    }),
+    ([topic, commits]) => {
+      const lag = sumIfKnown(commits.map((commit) => lagOf(commit, ends)))
+      // Without a commit, any number of a partition's records may be waiting, unless it has never had one.
+      const isWhole = uncommittedIn(topic, commits, image).every((index) => ends.get(keyOf(topic, index)) === 0)
+      return {
+        labels: { consumergroup: groupId, topic },
+        values: {
+          kafka_consumergroup_current_offset_sum: sumIfKnown(commits.map(({ offset }) => Number(offset))),
+          kafka_consumergroup_lag_sum: isWhole ? lag : undefined,
+          odradek_consumergroup_least_lag: isWhole ? undefined : lag,
+          odradek_consumergroup_unsubscribed: hasLeft(topic) ? 1 : undefined,
+        },
+      }
+    },
   ),
 ]
 
@@ -36,19 +54,13 @@ export const groupPartitionRows = ({ groupId, offsets }: GroupPosition, ends: Hi
   }))
 
 /** As in kafka_exporter, a partition without a commit has -1, but only if the group has a commit in the same topic. */
-export function uncommittedRows(
-  { groupId, members, offsets, hasLeft }: GroupPosition,
-  { topics }: MetadataImage,
-): Row[] {
+export function uncommittedRows({ groupId, members, offsets, hasLeft }: GroupPosition, image: MetadataImage): Row[] {
   if (members === 0) return []
   return [...Map.groupBy(offsets, ({ topic }) => topic)].flatMap(([topic, commits]) => {
     if (hasLeft(topic)) return []
-    const committed = new Set(commits.map(({ partition }) => partition))
-    return [...(topics.byName.get(topic)?.partitions.values() ?? [])]
-      .filter(({ index }) => !committed.has(index))
-      .map(({ index }) => ({
-        labels: { consumergroup: groupId, topic, partition: String(index) },
-        values: { kafka_consumergroup_current_offset: -1, kafka_consumergroup_lag: -1 },
-      }))
+    return uncommittedIn(topic, commits, image).map((index) => ({
+      labels: { consumergroup: groupId, topic, partition: String(index) },
+      values: { kafka_consumergroup_current_offset: -1, kafka_consumergroup_lag: -1 },
+    }))
   })
 }

@@ -7,6 +7,7 @@ const HELP = {
   kafka_consumergroup_current_offset_sum: 'Sum of the committed offsets in the topic.',
   kafka_consumergroup_lag: 'Offsets from the committed one to the high watermark, or -1 without a commit.',
   kafka_consumergroup_lag_sum: 'Sum of the lags in the topic.',
+  odradek_consumergroup_least_lag: 'Stands in for that sum while a partition has records and no commit.',
   odradek_consumergroup_unsubscribed:
     '1 if the group has offsets in the topic, but its members read only other topics.',
   kafka_topic_partitions: 'Partitions of the topic.',
