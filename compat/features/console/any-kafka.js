@@ -72,7 +72,7 @@ export function anyKafka({ tab, shop, url, bootstrap }) {
     await page.reload()
     await button('Replay').click()
     assert.equal(await page.locator('select[name=to]:focus').inputValue(), 'orders')
-    await page.locator('dialog button[type=submit]').press('Enter')
+    await page.locator('dialog button[type=submit]:enabled').press('Enter')
     await tab.isTold('Written to orders')
     await hasRows('Records', 2)
     const [saved] = await Promise.all([page.waitForEvent('download'), button('Download 2').click()])

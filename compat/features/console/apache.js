@@ -3,9 +3,12 @@ import { SharedNode } from '../../comparisons/apache/node.js'
 import { run, scenario } from '../../lib/runner.js'
 import { anyKafka } from './any-kafka.js'
 import { DEADLINE_MS, openTab } from './browser.js'
+import { momentScenarios } from './moments.js'
 import { startProgram } from './program.js'
 import { seenScenarios } from './seen.js'
 import { Shop } from './shop.js'
+import { typedScenarios } from './typed.js'
+import { uncommittedScenarios } from './uncommitted.js'
 
 const node = await SharedNode.create({ 'transaction.state.log.num.partitions': 1 })
 await node.format('apache')
@@ -20,6 +23,9 @@ const [{ url }, tab, second, shop] = await Promise.all([
 
 anyKafka({ tab, shop, url, bootstrap })
 seenScenarios({ tab, second, shop, url })
+typedScenarios({ tab, shop, url, bootstrap })
+momentScenarios({ tab, second, shop, url })
+uncommittedScenarios({ tab, shop, url, bootstrap })
 
 scenario('the other pages show what the protocol tells', async () => {
   const { page, rows, sees } = tab

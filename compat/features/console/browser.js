@@ -112,6 +112,7 @@ export async function openTab(options = {}) {
         assert.deepEqual(await this.violations(), [])
         assert(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${look} is too wide`)
       }
+      await page.setViewportSize(DESKTOP)
     },
     close: () => browser.close(),
   }

@@ -129,7 +129,7 @@ export function flow(tab) {
     await shop.consume('late', 'late-app', 'orders', { fromBeginning: false, autoCommit: false })
     await assert.rejects(shop.producer.send({ topic: 'orders', messages: [{ value: Buffer.alloc(2_000_000) }] }))
     await sees('Group late has no commit for records of orders')
-    await sees(/^\d+$/, page.locator('.plot', { hasText: 'Lag of the groups with commits' }).locator('strong'))
+    await sees(/^\d+$/, page.locator('.plot', { hasText: 'Lag of the groups with all commits' }).locator('strong'))
     await sees('checkout got MESSAGE_TOO_LARGE', page.getByRole('list', { name: 'Recent refusals' }))
     assert.deepEqual(await tab.violations(), [])
     await page.getByRole('link', { name: 'All refusals' }).click()

@@ -5,7 +5,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { eventually, scenario } from '../../lib/runner.js'
-import { DESKTOP } from './browser.js'
 import { BINARY, startProgram } from './program.js'
 import { register } from './shop.js'
 
@@ -223,7 +222,6 @@ export function formScenarios({ tab, second, url, registryUrl }) {
       await button('Count all').click()
       await sees('100,000 records in all.')
       await tab.checkLooks('all-matches')
-      await page.setViewportSize(DESKTOP)
       const startMs = Date.now()
       const [saved] = await Promise.all([page.waitForEvent('download'), button('Download all').click()])
       await sees('Downloaded 100,000 records.')

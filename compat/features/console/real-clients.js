@@ -5,7 +5,6 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { eventually, scenario } from '../../lib/runner.js'
-import { DESKTOP } from './browser.js'
 import { BINARY, consumed, startProgram } from './program.js'
 
 const CRASHING = fileURLToPath(new URL('crashing-consumer.js', import.meta.url))
@@ -74,7 +73,6 @@ export function realClients(tab) {
       await rows('Records around the commit').filter({ hasText: 'bad' }).click()
       await sees('continues at offset 5, and will never get offsets 2–4', dialog)
       await tab.checkLooks('skip')
-      await page.setViewportSize(DESKTOP)
       await confirm()
       await tab.isTold('Group billing skips offsets 2–4 of bills-0.')
       assert.equal(serve(), '5\n6\n')
@@ -114,7 +112,6 @@ export function realClients(tab) {
     await dialog.getByLabel('Tombstone').check()
     await sees(new RegExp(`goes to partition \\d, but records with this key lie in partition ${partition}`), dialog)
     await tab.checkLooks('placement')
-    await page.setViewportSize(DESKTOP)
     await button(`Use partition ${partition}`).click()
     await sees(`The record goes to partition ${partition}.`, dialog)
     await confirm()
@@ -150,6 +147,32 @@ export function realClients(tab) {
     tab.assertNoFaults()
   })
 
+  scenario('latest: a download after a compaction fails, and is complete from the new list', async () => {
+    await start()
+    await api('topics', { name: 'levels', configs: { 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': 0 } })
+    const levels = (length, value) => Array.from({ length }, (_, at) => `key-${at}=${value}`)
+    write('levels', levels(500, 'old'))
+    await open('topic', { name: 'levels', latest: 1 })
+    await sees('50 of 500 keys')
+    write('levels', levels(200, 'new'))
+    await api('controls/clock', { advance: '8d' })
+    write('levels', ['key-0=new'])
+    await api('controls/clock', { advance: '1m' })
+    assert(consumed(broker.bootstrap, 'levels').length < 700, 'the topic is compacted')
+    await button('Download all').click()
+    await sees('Nothing was downloaded. The topic has changed since the search')
+    await sees('new', rows('Records'))
+    await tab.checkLooks('outdated')
+    const [saved] = await Promise.all([page.waitForEvent('download'), button('Download all').click()])
+    assert.equal(
+      readFileSync(await saved.path(), 'utf8')
+        .trim()
+        .split('\n').length,
+      500,
+    )
+    tab.assertNoFaults()
+  })
+
   scenario('latest: a compacted topic shows one record for each key, with search, columns and download', async () => {
     await start()
     await api('topics', { name: 'stock', partitions: 3, configs: { 'cleanup.policy': 'compact' } })
@@ -173,7 +196,6 @@ export function realClients(tab) {
     await sees('key also in partition 2', rows('Records').filter({ hasText: '{"count":7}' }))
     assert.deepEqual((await rows('Records').locator('td.header').allInnerTexts()).sort(), ['3', '7', '9'])
     await tab.checkLooks('latest')
-    await page.setViewportSize(DESKTOP)
     await page.getByLabel('Where').fill('count < 5')
     await page.keyboard.press('Enter')
     await sees('1 of 3 keys')

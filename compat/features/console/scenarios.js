@@ -7,6 +7,7 @@ import { chaos } from './chaos.js'
 import { flow } from './flow.js'
 import { formatScenarios } from './formats.js'
 import { formScenarios } from './forms.js'
+import { momentScenarios } from './moments.js'
 import { outage } from './outage.js'
 import { PAGES } from './pages.js'
 import { startCluster, startProgram } from './program.js'
@@ -16,6 +17,8 @@ import { replication } from './replication.js'
 import { seenScenarios } from './seen.js'
 import { MARKUP, register, Shop } from './shop.js'
 import { sizes } from './sizes.js'
+import { typedScenarios } from './typed.js'
+import { uncommittedScenarios } from './uncommitted.js'
 import { usualSize } from './usual-size.js'
 
 const MAX_PAGE_BYTES = 300_000
@@ -75,6 +78,9 @@ recordScenarios({ tab, shop, ...cluster })
 formatScenarios({ tab, shop, ...cluster })
 seenScenarios({ tab, second, shop, ...cluster })
 formScenarios({ tab, second, ...cluster })
+typedScenarios({ tab, shop, ...cluster })
+momentScenarios({ tab, second, shop, ...cluster })
+uncommittedScenarios({ tab, shop, ...cluster })
 scenario('the second tab has no faults', () => second.close().then(second.assertNoFaults))
 
 scenario('schemas: an Avro record is decoded, and two versions stand side by side', async () => {
@@ -284,7 +290,7 @@ scenario('a broker that goes away is said, and the page recovers', async () => {
   assert.deepEqual(
     await cluster.stop(),
     [0, null],
-    'the cluster stops cleanly after the failures of the other scenarios',
+    `the cluster stops cleanly after the failures of the other scenarios:\n${cluster.log().slice(-2000)}`,
   )
   const start = (port) => startProgram('start', '--port', port, '--console', '0', '--topic', `after-${port}:1`)
   const broker = await start('0')

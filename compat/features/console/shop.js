@@ -86,6 +86,11 @@ export class Shop {
     return client
   }
 
+  async createTopic(topic, numPartitions, configs = {}) {
+    const configEntries = Object.entries(configs).map(([name, value]) => ({ name, value }))
+    assert(await this.admin.createTopics({ topics: [{ topic, numPartitions, configEntries }] }), `${topic} exists`)
+  }
+
   producerOf(clientId, options) {
     return this.#connected(this.#kafka(clientId).producer(options))
   }

@@ -340,9 +340,9 @@ const GROUP = {
   lag: count,
   isLagMissing: doc(
     boolean,
-    'Whether `lag` is null because an offset could not be read, or an assigned partition has records and no commit.',
+    'Whether `lag` is null because an offset could not be read, or a partition has records and no commit.',
   ),
-  uncommittedTopics: doc(list(text), 'The topics in which an assigned partition has records and no commit.'),
+  uncommittedTopics: doc(list(text), 'The topics in which a partition has records and no commit.'),
 }
 
 export const GroupSummary = object({ ...GROUP, members: count, topics: list(text) })
@@ -356,7 +356,10 @@ export const Group = object({
   assignor: text,
   commits: doc(text, 'A hash of all committed offsets.'),
   members: list(object({ id: text, clientId: text, host: text, partitions: list(object(PARTITION)) })),
-  partitions: list(object({ ...PARTITION, committed: count, end: count, lag: count })),
+  partitions: doc(
+    list(object({ ...PARTITION, committed: count, end: count, lag: count, isLagMissing: GROUP.isLagMissing })),
+    'All partitions of the topics that the group reads or has committed.',
+  ),
 })
 export type Group = TypeOf<typeof Group>
 

@@ -8,13 +8,36 @@ export function checkName(what: string, name: string | undefined): void {
     throw new HttpError(400, `The ${what} ${JSON.stringify(name)} begins or ends with a blank. Remove that blank.`)
 }
 
-export function checkAcl({ principal, resourceName, host }: Acl): void {
+export function checkUser(name: string): void {
+  checkName('user', name)
+  if (name.includes(':'))
+    throw new HttpError(
+      400,
+      `The user ${name} could not log in here, since a browser ends the name at the colon. Remove it.`,
+    )
+}
+
+/** Odradek has only users. The other two are what plug-ins of other brokers add. */
+const PRINCIPAL_TYPES = ['User', 'Group', 'Role']
+
+function resourceProblem({ resourceType, patternType, resourceName: name }: Acl): string | undefined {
+  if (name === '*') return patternType === 'PREFIXED' ? 'For all names, choose the pattern LITERAL.' : undefined
+  if (resourceType !== 'TOPIC' || /^[\w.-]+$/.test(name)) return undefined
+  return name.endsWith('*')
+    ? `Choose the pattern PREFIXED, and the name ${name.slice(0, -1)}.`
+    : 'Name one topic, with letters, digits, ".", "_" and "-".'
+}
+
+export function checkAcl(acl: Acl): void {
+  const { principal, resourceName, host } = acl
   const [, type, name] = /^([^:]*):(.*)$/s.exec(principal) ?? []
   checkName('principal', principal)
   checkName('user', name)
   checkName('name', resourceName)
-  if (type !== 'User' && type?.trim().toLowerCase() === 'user')
-    throw new HttpError(400, `The principal ${principal} would match no client. Write it as User:${name}.`)
+  if (type !== undefined && (!PRINCIPAL_TYPES.includes(type) || name === ''))
+    throw new HttpError(400, `The principal ${principal} would match no client. Write it as User:${name || 'NAME'}.`)
+  const problem = resourceProblem(acl)
+  if (problem) throw new HttpError(400, `The name ${JSON.stringify(resourceName)} would match nothing. ${problem}`)
   if (host !== '*' && !parseAddressRange(host.includes('/') ? host : `${host}/0`))
     throw new HttpError(
       400,

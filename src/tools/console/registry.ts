@@ -4,7 +4,7 @@ import { router } from '../../http/router.ts'
 import { HttpError } from '../../http/routes.ts'
 import type { NodeRegistry } from '../../node/registry/node-registry.ts'
 import type { SchemaLookup } from '../../registry/records/lookup.ts'
-import type { RegistryClient } from '../../registry/records/registry-client.ts'
+import { type RegistryClient, RegistryClientError } from '../../registry/records/registry-client.ts'
 
 /** A schema registry, in this process or behind a URL. */
 export interface Registry {
@@ -13,9 +13,16 @@ export interface Registry {
   request(method: 'GET' | 'POST' | 'DELETE', path: string, body?: object): Promise<unknown>
 }
 
+/** A change whose answer is lost may have been made. The status 502 tells the page so. */
+function inDoubt(error: Error): never {
+  const isLost = error instanceof RegistryClientError && error.message.includes('cannot be reached')
+  throw isLost ? new HttpError(502, error.message) : error
+}
+
 export const remoteRegistry = (client: RegistryClient): Registry => ({
   lookup: client,
-  request: (method, path, body) => (method === 'GET' ? client.get(path) : client.request(method, path, body)),
+  request: (method, path, body) =>
+    method === 'GET' ? client.get(path) : client.request(method, path, body).catch(inDoubt),
 })
 
 /**

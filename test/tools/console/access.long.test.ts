@@ -242,7 +242,7 @@ t.test('a read-only console refuses every route that changes something', async (
   t.ok(Object.keys(paths).length > 30)
   t.same(
     allowed,
-    ['search', 'matches', 'latest', 'placement', 'download'].map((name) => `topics/a/${name}`),
+    ['search', 'matches', 'latest', 'placement', 'replay-placements', 'download'].map((name) => `topics/a/${name}`),
   )
 })
 

@@ -100,6 +100,7 @@ const BY_NUMBER = 'A node keeps its number, and the request names the state that
 const ROUTES: Record<string, string | readonly (() => Promise<Outdated>)[]> = {
   'POST /api/topics': 'It has no target: the cluster refuses a name that is taken.',
   'DELETE /api/topics/{topic}': [replacedTopic('')],
+  'POST /api/topics/{topic}/truncation': [replacedTopic('/truncation', { ends: '0:1' })],
   'DELETE /api/topics/{topic}/records': [
     replacedTopic('/records'),
     async () => {

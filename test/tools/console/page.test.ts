@@ -126,6 +126,7 @@ t.test('an edit of one line keeps the ends of all lines, and a new line gets the
 t.test('a time can be pasted as the console prints it', async (t) => {
   const ms = Date.UTC(2026, 0, 31, 18, 30, 5, 250)
   t.same([dateTime(ms), '2026-01-31T18:30:05.250Z', ' 2026-01-31 19:30:05.250+01:00'].map(parseTime), [ms, ms, ms])
-  t.match(dateTime(parseTime('07:15')!), / 07:15:00.000$/)
+  t.match(dateTime(parseTime('7:15')!), / 07:15:00.000$/)
+  t.same(['2026-01-31T18:30:05.250000Z', '2026-01-31T19:30:05.250+0100'].map(parseTime), [ms, ms])
   t.same(['', '7', '2026-02-30 10:00', '25:00', 'soon'].map(parseTime), Array(5).fill(undefined))
 })

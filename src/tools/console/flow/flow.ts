@@ -135,7 +135,8 @@ function readOf({ id, topic, total }: Count, group?: GroupLag): Flow['reads'][nu
   const lags = partitions.map(({ lag, end }) => lag ?? (end === null ? null : 0))
   return {
     ...read,
-    ...(total === null && {
+    // A client may fetch far ahead of its handler, so commits tell the pace of a group better.
+    ...((total === null || hasPlace) && {
       counts: 'committed',
       total: hasPlace ? sum(partitions.map(({ committed }) => committed ?? 0)) : null,
     }),

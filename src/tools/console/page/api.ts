@@ -32,15 +32,23 @@ export class ApiError extends Error {
     return this.isOutage || /\((REQUEST_TIMED_OUT|NOT_ENOUGH_REPLICAS_AFTER_APPEND)\)/.test(this.message)
   }
 
+  get isLoggedOut(): boolean {
+    return this.status === UNAUTHORIZED
+  }
+
   /** True if the target of the request is not what the page has shown. */
   get isConflict(): boolean {
     return this.status === CONFLICT
   }
 }
 
+/** Set once the login was refused. Each further request would make the browser ask for a password again. */
+let lostLogin: ApiError | undefined
+
 /** Sends a request to the console's HTTP API, and returns the response. Throws an ApiError if the request fails. */
 export async function call<T>(method: string, path: string, body?: object, signal?: AbortSignal): Promise<T> {
   const token = tokenHeader()
+  if (lostLogin && token.authorization === undefined) throw lostLogin
   const headers = { ...token, ...(body && { 'content-type': 'application/json' }) }
   let response: Response
   let json: unknown
@@ -51,13 +59,21 @@ export async function call<T>(method: string, path: string, body?: object, signa
       body: body ? JSON.stringify(body) : null,
       signal: signal ?? null,
     })
-    json = await response.json()
+    json = await response.json().catch((cause) => {
+      if (response.ok || signal?.aborted) throw cause
+      return { error: `The request was refused with HTTP ${response.status} ${response.statusText}.` }
+    })
   } catch {
     throw new ApiError(UNAVAILABLE, 'The console does not answer: its process may have ended.')
   }
-  if (response.status === UNAUTHORIZED) forgetToken(token)
-  if (!response.ok) throw new ApiError(response.status, (json as { error: string }).error)
-  return json as T
+  if (response.ok) return json as T
+  const error = new ApiError(response.status, (json as { error: string }).error)
+  if (error.isLoggedOut) {
+    forgetToken(token)
+    lostLogin = error
+    reloadAll()
+  }
+  throw error
 }
 
 export const topicPath = (topic: string, rest = ''): string => `topics/${encodeURIComponent(topic)}${rest}`
@@ -133,7 +149,10 @@ export function useLoad<T>(path: string | null, options: LoadOptions = {}): Load
       request = new AbortController()
       const { signal } = request
       const startMs = Date.now()
-      timer = setTimeout(() => setState((last) => ({ ...last, isLate: true })), LATE_MS)
+      timer = setTimeout(
+        () => setState((last) => ({ ...((keepsLast || last.key === key) && last), key, isLate: true })),
+        LATE_MS,
+      )
       try {
         const data = await call<T>('GET', path, undefined, signal)
         setState({ key, data, atMs: Date.now() })

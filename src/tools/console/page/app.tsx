@@ -104,6 +104,8 @@ export function App() {
             <Page key={place} />
             <OpenedDialog />
           </AboutContext.Provider>
+        ) : about.error?.isLoggedOut ? (
+          <LoggedOut reason={about.error.message} />
         ) : (
           <Show loaded={about}>{() => null}</Show>
         )}
@@ -120,6 +122,15 @@ function focusFilter(event: KeyboardEvent): void {
   if (filter) event.preventDefault()
   filter?.focus()
 }
+
+const LoggedOut = ({ reason }: { reason: string }) => (
+  <>
+    <Heading title="You are not logged in." />
+    <Empty>
+      {reason} <a href=".">Log in</a>
+    </Empty>
+  </>
+)
 
 const NoPage = () => (
   <>

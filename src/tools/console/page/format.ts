@@ -1,4 +1,5 @@
 import { byteSize } from '../../../base/byte-size.ts'
+import { durationMs, timeMs } from '../../../base/duration.ts'
 
 export const UNKNOWN = '–'
 const WHOLE = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 })
@@ -64,15 +65,15 @@ export const nodesText = (ids: readonly number[]): string => `node${ids.length =
 export const rate = (value: number | null): string =>
   value !== null && value < 10 ? String(Number(value.toFixed(1))) : count(value)
 
-/**
- * Parses a time as the console prints it, such as 2026-01-31 18:30:00.250 or 18:30 for today. It is local unless it has
- * a zone. Returns undefined for any other text.
- */
-export function parseTime(text: string): number | undefined {
-  const [, date, clock] =
-    /^(\d{4}-\d\d-\d\d)?[ T]?(\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?(?:Z|[+-]\d\d:\d\d)?)?$/.exec(text.trim()) ?? []
-  const ms = Date.parse(`${date ?? dateTime(Date.now()).slice(0, 10)}T${clock ?? '00:00'}`)
-  // Date.parse takes 30 February for a day in March.
-  const isDay = date === undefined || new Date(date).toJSON()?.startsWith(date)
-  return (date ?? clock) && isDay && !Number.isNaN(ms) ? ms : undefined
+/** Reads a time as the commands do, but as local time unless it has a zone, since the console prints it so. */
+export const parseTime = (text: string): number | undefined =>
+  // A short number is more likely the beginning of a time than one in 1970.
+  /^\d{1,9}$/.test(text.trim()) ? undefined : timeMs(text.trim(), Date.now(), 'local')
+
+/** Returns the value for a config in milliseconds, given as a number, a duration or `forever`. */
+export function parseMs(typed: string): string | undefined {
+  const text = typed.trim().replace(/^forever$/i, '-1')
+  if (/^(-1|\d+)$/.test(text)) return text
+  const ms = durationMs(text)
+  return ms === undefined ? undefined : String(Math.round(ms))
 }

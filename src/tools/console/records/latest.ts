@@ -1,5 +1,6 @@
 // The view "Latest for each key". Several requests read a topic once, and leave the offsets of its latest records.
-// Searches then keep to those offsets, and fetch the records with the rights of their own user.
+// Searches then keep to those offsets, and fetch the records with the rights of their own user. They fail if one of
+// those records is gone, so no result mixes the view with a later state of the topic.
 
 import { randomUUID } from 'node:crypto'
 import { MIB } from '../../../base/byte-size.ts'
@@ -15,14 +16,16 @@ import { ledPartitions } from '../../client/topic-partitions.ts'
 import { type LatestLimits, LatestRecords, TooManyKeysError } from '../../records/latest.ts'
 import type { Latest } from '../answers.ts'
 import type { Call } from '../endpoint.ts'
+import { packed, unpacked } from './cursor.ts'
 import { type FoundRecord, isCommitted } from './lookup.ts'
-import { pour } from './search.ts'
+import { pour, type Scope } from './search.ts'
 
-/** A reading holds all keys, and its result only 8 bytes for each. So readings are fewer, and are dropped sooner. */
+/** A reading holds all keys, and its result only 16 bytes for each. So readings are fewer, and are dropped sooner. */
 const KEPT = { readings: { most: 2, forMs: 30_000 }, results: { most: 16, forMs: 30 * 60_000 } }
 const MAX_KEYS = 1_000_000
 const KEYS_PER_MIB = 250
 const MAX_NAMED = 3
+const MAX_PASSES = 10
 
 /** At its peak a key takes about 500 bytes, and three times its length. Two readings leave half of the memory. */
 function limits(): LatestLimits {
@@ -35,14 +38,17 @@ const NO_VALUE = Buffer.alloc(0)
 export class LatestOffsets {
   readonly splitKeys: number
   readonly #offsets = new Map<number, Float64Array>()
+  readonly #timestamps = new Map<number, Float64Array>()
   /** For each record whose key is live in several partitions, all these partitions. */
   readonly #split = new Map<string, readonly number[]>()
 
   constructor(latest: LatestRecords) {
     const offsets = new Map<number, number[]>()
+    const timestamps = new Map<number, number[]>()
     const firsts = new Map<string, readonly [partition: number, offset: number]>()
     for (const { partition, record } of latest.records()) {
       if (!offsets.get(partition)?.push(record.offset)) offsets.set(partition, [record.offset])
+      if (!timestamps.get(partition)?.push(record.timestamp)) timestamps.set(partition, [record.timestamp])
       const key = record.key!.toString('latin1')
       const first = firsts.get(key)
       if (first === undefined) firsts.set(key, [partition, record.offset])
@@ -53,18 +59,22 @@ export class LatestOffsets {
       }
     }
     for (const [partition, all] of offsets) this.#offsets.set(partition, Float64Array.from(all))
+    for (const [partition, all] of timestamps) this.#timestamps.set(partition, Float64Array.from(all))
     this.splitKeys = new Set(this.#split.values()).size
   }
 
-  rangeOf(partition: number): [first: number, end: number] {
-    const offsets = this.#offsets.get(partition)
-    return offsets ? [offsets[0]!, offsets.at(-1)! + 1] : [0, 0]
+  rangeOf(partition: number, { from, at }: Pick<Scope, 'from' | 'at'>): [first: number, end: number] {
+    const [offsets, timestamps] = [this.#offsets.get(partition), this.#timestamps.get(partition)]
+    const first = offsets?.find((offset, index) =>
+      from === 'time' ? timestamps![index]! >= at : from !== 'offset' || offset >= at,
+    )
+    return first === undefined ? [0, 0] : [first, offsets!.at(-1)! + 1]
   }
 
-  hasAny(partition: number, from: number, to: number): boolean {
+  countIn(partition: number, from: number, to: number): number {
     const offsets = this.#offsets.get(partition) ?? []
-    const first = countWhile(offsets.length, (at) => offsets[at]! < from)
-    return first < offsets.length && offsets[first]! < to
+    const below = (limit: number) => countWhile(offsets.length, (at) => offsets[at]! < limit)
+    return Math.max(0, below(to) - below(from))
   }
 
   alsoIn(partition: number, offset: number): number[] | undefined {
@@ -102,13 +112,30 @@ class Shelf<Item> {
   }
 }
 
-interface Reading {
-  readonly latest: LatestRecords
-  readonly cursor: string | undefined
-  readonly read: number
+/** One pass over the offsets from `after` to the ends that the partitions had when it began. */
+interface Pass {
+  readonly number: number
+  readonly after: string
+  ends: string
+  cursor: string | undefined
+  /** The offsets that had a record or a marker. */
+  met: number
   /** By partition, the offset of the first record that an open transaction holds back. */
   readonly unstable: Map<number, number>
 }
+
+interface Reading {
+  readonly latest: LatestRecords
+  pass: Pass
+  read: number
+}
+
+const passAfter = (after: string, number: number): Pass => {
+  return { number, after, ends: '', cursor: undefined, met: 0, unstable: new Map() }
+}
+
+const rowsOf = (offsets: string): number[][] => unpacked('after', offsets, 2, 2 ** 31)
+const totalOf = (offsets: string): number => rowsOf(offsets).reduce((total, [, offset]) => total + offset!, 0)
 
 const readings = new Shelf<Reading>(KEPT.readings)
 const results = new Shelf<LatestOffsets>(KEPT.results)
@@ -119,22 +146,20 @@ export function latestOffsets(call: Call, topic: TopicMetadata, id: string): Lat
   return offsets
 }
 
-/** Reads the next part of a topic, up to the ends that it had at the first request. */
-export async function readLatest(call: Call, topic: TopicMetadata, given: string | undefined): Promise<Latest> {
-  const id = given ?? randomUUID()
-  const before: Reading =
-    given === undefined
-      ? { latest: new LatestRecords(limits()), cursor: undefined, read: 0, unstable: new Map() }
-      : readings.take(topic, id)
-  const { latest, unstable } = before
+/** Reads the next part of the current pass, and returns how many of its offsets remain. */
+async function readOn(call: Call, topic: TopicMetadata, reading: Reading): Promise<number> {
+  const { latest, pass } = reading
   const add = (found: FoundRecord) => {
-    const { offset, key, value } = found.record
-    const record = { offset, timestamp: 0, key, value: value && NO_VALUE, headers: [] }
+    const { offset, timestamp, key, value } = found.record
+    const record = { offset, timestamp: Number(timestamp), key, value: value && NO_VALUE, headers: [] }
+    pass.met++
+    if (pass.unstable.has(found.partition)) return
     if (isCommitted(found)) latest.add({ topic: topic.name, partition: found.partition }, [record])
-    else if (found.transaction === 'unstable' && !unstable.has(found.partition)) unstable.set(found.partition, offset)
+    else if (found.transaction === 'unstable') pass.unstable.set(found.partition, offset)
   }
-  const wanted = { from: 'oldest', at: 0, filter: undefined, cursor: before.cursor } as const
-  const step = await pour(call, ledPartitions([topic]), wanted, { add, isFull: false }).catch((error) => {
+  const wanted = { from: 'oldest', at: 0, filter: undefined, cursor: pass.cursor, after: pass.after } as const
+  const sink = { add, addMarker: () => pass.met++, isFull: false }
+  const { step, ends } = await pour(call, ledPartitions([topic]), wanted, sink).catch((error) => {
     if (!(error instanceof TooManyKeysError)) throw error
     throw new HttpError(413, `The console cannot show this view, since ${error.message}. Use odradek consume --latest.`)
   })
@@ -143,22 +168,47 @@ export async function readLatest(call: Call, topic: TopicMetadata, given: string
       400,
       `The latest records are unknown, since a partition cannot be read. ${step.problems[0] ?? ''}`.trim(),
     )
-  const read = before.read + step.searched
-  const offsets = step.cursor === null ? new LatestOffsets(latest) : undefined
+  pass.ends = ends ?? pass.ends
+  pass.cursor = step.cursor ?? undefined
+  reading.read += step.searched
+  return step.remaining
+}
+
+/**
+ * Reads the next part of a topic. Compaction may remove an unread record for the sake of one beyond the ends of the
+ * pass. So a pass with gaps is followed by one over the newer records, and only a pass without gaps ends the reading.
+ */
+export async function readLatest(call: Call, topic: TopicMetadata, given: string | undefined): Promise<Latest> {
+  const id = given ?? randomUUID()
+  const reading: Reading =
+    given === undefined
+      ? { latest: new LatestRecords(limits()), pass: passAfter('', 1), read: 0 }
+      : readings.take(topic, id)
+  let remaining = await readOn(call, topic, reading)
+  while (remaining === 0 && reading.pass.met < totalOf(reading.pass.ends) - totalOf(reading.pass.after)) {
+    const { number, ends, unstable } = reading.pass
+    if (number === MAX_PASSES)
+      throw new HttpError(409, `Records of ${topic.name} are removed faster than they can be read. Search again.`)
+    const after = rowsOf(ends).map(([partition, end]) => [partition!, unstable.get(partition!) ?? end!])
+    reading.pass = passAfter(packed(after), number + 1)
+    remaining = await readOn(call, topic, reading)
+  }
+  const { latest, read, pass } = reading
+  const offsets = remaining === 0 ? new LatestOffsets(latest) : undefined
   if (offsets) results.put(call, topic, id, offsets)
-  else readings.put(call, topic, id, { latest, cursor: step.cursor!, read, unstable })
+  else readings.put(call, topic, id, reading)
   return {
     id,
     read,
-    remaining: step.remaining,
+    remaining,
     keys: latest.size,
     keyless: latest.keyless,
     split: offsets?.splitKeys ?? 0,
-    heldBack: offsets ? await heldBackTexts(call, topic, unstable) : [],
+    heldBack: offsets ? await heldBackTexts(call, topic, pass.unstable) : [],
   }
 }
 
-async function heldBackTexts({ client }: Call, topic: TopicMetadata, unstable: Reading['unstable']): Promise<string[]> {
+async function heldBackTexts({ client }: Call, topic: TopicMetadata, unstable: Pass['unstable']): Promise<string[]> {
   const held = ledPartitions([topic]).filter(({ partition }) => unstable.has(partition))
   const texts = held.slice(0, MAX_NAMED).map(async (led) => {
     const offset = unstable.get(led.partition)!

@@ -3,6 +3,7 @@ import { toRecordJson } from '../../records/record-json.ts'
 import type { Matches } from '../answers.ts'
 import type { Call } from '../endpoint.ts'
 import { isCommitted, wholeRecord } from './lookup.ts'
+import type { Sink } from './partition-scan.ts'
 import { pour, type Scope } from './search.ts'
 
 /** An answer ends with the line that exceeds this length, so a download of any size needs little memory. */
@@ -16,7 +17,7 @@ export async function nextMatches(
   hasLines: boolean,
 ): Promise<Matches> {
   const taken = { count: 0, uncommitted: 0, lines: '' }
-  const step = await pour(call, partitions, wanted, {
+  const sink: Sink = {
     add(found) {
       taken.count++
       if (!isCommitted(found)) taken.uncommitted++
@@ -26,6 +27,7 @@ export async function nextMatches(
     get isFull() {
       return taken.lines.length > MAX_LENGTH
     },
-  })
+  }
+  const { step } = await pour(call, partitions, wanted, sink, { needsAll: true })
   return { ...step, ...taken }
 }

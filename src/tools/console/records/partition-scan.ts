@@ -28,6 +28,11 @@ const WINDOW_BYTES = 2 * 1024 * 1024
  */
 const MAX_WINDOW_BYTES = 4 * WINDOW_BYTES
 
+// biome-ignore lint/correctness/useYield: a test yields only while it works
+const NO_MATCH: RecordTest = function* () {
+  return false
+}
+
 /** A batch that is being searched, and the matches of the step so far. */
 interface BatchSearch extends ReadBatch {
   readonly found: KeptRecord[]
@@ -36,6 +41,8 @@ interface BatchSearch extends ReadBatch {
 /** Takes the matches of a scan in place of a page. A match is valid only during the call. */
 export interface Sink {
   add(found: FoundRecord): void
+  /** Called for each transaction marker that a forward scan passes. */
+  addMarker?(): void
   readonly isFull: boolean
 }
 
@@ -47,8 +54,10 @@ export interface ScanOptions {
   readonly limit: number
   readonly reader: BatchReader
   readonly fetchBytes: number
-  /** Limits the scan to some offsets. */
-  readonly only?: { hasAny(partition: number, from: number, to: number): boolean } | undefined
+  /** Limits the scan to some offsets. It fails if one of them has no record any more. */
+  readonly only?: { countIn(partition: number, from: number, to: number): number } | undefined
+  /** Whether the scan fails if records are deleted before it has reached them. */
+  readonly needsAll?: boolean
   readonly sink?: Sink
 }
 
@@ -68,6 +77,8 @@ export class PartitionScan {
   #window: number
   /** The offsets of records that the filter could not test, each with the reason. */
   readonly #undecoded = new Map<number, string>()
+  /** How many of the offsets in `only` the current step has met. */
+  #met = 0
   #peek: { readonly offset: number; readonly batches: Promise<ReadBatch[] | undefined> } | undefined
 
   constructor(from: LedPartition, low: number, high: number, options: ScanOptions) {
@@ -101,9 +112,23 @@ export class PartitionScan {
 
   /**
    * Searches the next part of the partition, and returns the matching records, of which there may be none. Throws
-   * ClientError, PeerError or ProtocolError if the partition cannot be read.
+   * ClientError, PeerError or ProtocolError if the partition cannot be read, and an HttpError with status 409 if it has
+   * lost records that the result needs.
    */
   async step(): Promise<KeptRecord[]> {
+    const awaited = () => this.#options.only?.countIn(this.from.partition, this.low, this.high) ?? 0
+    const before = awaited()
+    this.#met = 0
+    const found = await this.#step()
+    if (this.#met < before - awaited()) throw this.#changed()
+    return found
+  }
+
+  #changed(): HttpError {
+    return new HttpError(409, `Records of ${this.from.topic} have been compacted or deleted meanwhile. Search again.`)
+  }
+
+  async #step(): Promise<KeptRecord[]> {
     try {
       return await (this.#options.isBackward ? this.#stepBackward() : this.#stepForward())
     } catch (error) {
@@ -111,6 +136,7 @@ export class PartitionScan {
       const starts = await offsetsAt(this.#options.client, [this.from], OFFSET_OF.EARLIEST)
       const start = starts.get(partitionKey(this.from))!.offset
       if (start <= this.low) throw error
+      if (this.#options.needsAll) throw this.#changed()
       // Retention has deleted the oldest records during the search, so the scan continues at the new log start offset.
       this.low = start
       return []
@@ -189,9 +215,10 @@ export class PartitionScan {
    * filter's budget is spent, the scan stays behind the last record that it has tested.
    */
   async #search(batches: readonly ReadBatch[], end: number): Promise<KeptRecord[]> {
-    const { isBackward, reader } = this.#options
+    const { isBackward, reader, sink } = this.#options
     const found: KeptRecord[] = []
     for (const { batch, transaction } of batches) {
+      if (batch.isControl && batch.baseOffset >= this.low && batch.baseOffset < this.high) sink?.addMarker?.()
       if (batch.isControl || batch.baseOffset >= this.high || !this.#wants(batch.baseOffset, batch.nextOffset)) continue
       await reader.pace.rest()
       for (const awaited of this.#searchBatch({ batch, transaction, found }, await reader.recordBytes(batch)))
@@ -209,7 +236,7 @@ export class PartitionScan {
   }
 
   #wants(from: number, to: number): boolean {
-    return this.#options.only?.hasAny(this.from.partition, from, to) ?? true
+    return this.#options.only?.countIn(this.from.partition, from, to) !== 0
   }
 
   /**
@@ -217,8 +244,9 @@ export class PartitionScan {
    * parsed forward, and a batch can have millions, so they are reversed one run at a time.
    */
   *#searchBatch(search: BatchSearch, body: Buffer): Steps<void> {
-    const { filter, isBackward, reader } = this.#options
-    const test = filter && (yield* filter.testOf(this.from.topic, body))
+    const { filter, isBackward, reader, only } = this.#options
+    // A batch without a match must still prove that it has the offsets in `only`.
+    const test = filter && ((yield* filter.testOf(this.from.topic, body)) ?? (only && NO_MATCH))
     if (filter && !test) return
     if (!isBackward) return yield* this.#searchRecords(search, lazyRecords(search.batch, body), test)
     const runs: RecordRun[] = []
@@ -239,8 +267,9 @@ export class PartitionScan {
       if (this.#mustStop(search.found) || this.remaining === 0) return
       if (record.offset < this.low || record.offset >= this.high) continue
       const hits: Hit[] = []
-      const verdict =
-        this.#wants(record.offset, record.offset + 1) && (test === undefined || (yield* test(record, hits)))
+      const isWanted = this.#wants(record.offset, record.offset + 1)
+      if (isWanted) this.#met++
+      const verdict = isWanted && (test === undefined || (yield* test(record, hits)))
       if (verdict === true) this.#take(search, record, hits)
       else if (verdict !== false) this.#undecoded.set(record.offset, verdict)
       if (isBackward) this.high = record.offset

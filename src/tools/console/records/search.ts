@@ -92,14 +92,19 @@ export const search = (call: Call, partitions: readonly LedPartition[], wanted: 
 
 export type Step = Omit<Matches, 'count' | 'uncommitted' | 'lines'>
 
-/** Gives the next matches to `sink`, those of each partition in the order of their offsets. */
-export const pour = (call: Call, partitions: readonly LedPartition[], wanted: Scope, sink: Sink): Promise<Step> =>
-  BatchReader.use(paceOf(call.client.system, false), async (reader) => {
-    const way = { reader, limit: 1, isBackward: false, withinMs: FILTERED_MS, sink }
-    return (await scan(call, partitions, wanted, way)).step
-  })
+/** Gives the next matches to `sink`, by default those of each partition in the order of their offsets. */
+export const pour = (
+  call: Call,
+  partitions: readonly LedPartition[],
+  wanted: Scope,
+  sink: Sink,
+  options: Partial<Pick<Way, 'isBackward' | 'needsAll'>> = {},
+): Promise<{ step: Step; ends: string | null }> =>
+  BatchReader.use(paceOf(call.client.system, false), (reader) =>
+    scan(call, partitions, wanted, { reader, limit: 1, isBackward: false, withinMs: FILTERED_MS, sink, ...options }),
+  )
 
-type Way = Pick<ScanOptions, 'reader' | 'limit' | 'isBackward' | 'sink'> & { readonly withinMs: number }
+type Way = Pick<ScanOptions, 'reader' | 'limit' | 'isBackward' | 'sink' | 'needsAll'> & { readonly withinMs: number }
 
 async function scan(call: Call, partitions: readonly LedPartition[], wanted: Scope, way: Way) {
   const { client } = call
@@ -112,8 +117,7 @@ async function scan(call: Call, partitions: readonly LedPartition[], wanted: Sco
   const scans = ranges.map(([partition, low, high]) => {
     const led = byIndex.get(partition!)
     if (led === undefined || !byIndex.delete(partition!)) throw new HttpError(400, 'The cursor is of another search.')
-    const [first, end] = latest?.rangeOf(partition!) ?? [low!, high!]
-    return new PartitionScan(led, Math.max(low!, first), Math.min(high!, end), options)
+    return new PartitionScan(led, low!, high!, options)
   })
   const { clock } = client.system
   const deadlineMs = clock.monotonicMs() + way.withinMs
@@ -187,7 +191,12 @@ const resumed = (cursor: string, partitions: readonly LedPartition[]): Start => 
 })
 
 async function startOf({ client }: Call, partitions: readonly LedPartition[], wanted: Scope): Promise<Start> {
-  const { from, at, after = '' } = wanted
+  const { from, at, after = '', latest } = wanted
+  // The view is a state of its own, so the present start and end of a log do not bound it.
+  if (latest) {
+    const ranges = partitions.map(({ partition }) => [partition, ...latest.rangeOf(partition, wanted)])
+    return { ranges, ends: null, problems: [], leftOut: [] }
+  }
   const ends = await knownOffsets(client, partitions, OFFSET_OF.LATEST)
   const starts = await knownOffsets(client, partitions, from === 'time' ? at : OFFSET_OF.EARLIEST)
   const seen = new Map(

@@ -11,7 +11,7 @@ import { alterQuotas, DEFAULT_ENTITY, describeQuotas } from '../../client/quotas
 import { credentialsOf, removePasswords, setPassword } from '../../client/scram-users.ts'
 import { Acl, Done, Quota, User } from '../answers.ts'
 import { byName, endpoint } from '../endpoint.ts'
-import { checkAcl, checkName } from '../names.ts'
+import { checkAcl, checkName, checkUser } from '../names.ts'
 import { checkShown, shownField } from '../outdated.ts'
 
 const { RESOURCE_TYPE, PATTERN_TYPE, OPERATION, PERMISSION } = ACL_CODES
@@ -177,10 +177,10 @@ export const ACCESS = [
     returns: Done,
     run: async ({ client }, { name, password, exists }) => {
       if (password === '') throw new HttpError(400, 'The password is empty.')
-      if (exists !== undefined || name !== name.trim()) {
+      if (exists !== undefined || name !== name.trim() || name.includes(':')) {
         const now = await hasUser(client, name)
         checkShown(exists, now, `User ${name} has been ${now ? 'created' : 'removed'} in the meantime.`)
-        if (!now) checkName('user', name)
+        if (!now) checkUser(name)
       }
       await setPassword(client, name, password)
       return {}

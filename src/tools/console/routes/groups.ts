@@ -10,7 +10,7 @@ import { ledPartitions, namedPartitions, partitionKey, partitionText } from '../
 import { Done, Group, Groups, NextRecords, Reset } from '../answers.ts'
 import { byName, endpoint } from '../endpoint.ts'
 import { allGroups, type FoundGroup } from '../groups.ts'
-import { partitionsOf, withLag, withLeaders } from '../lag.ts'
+import { partitionsOf, topicsOf, withLag, withLeaders } from '../lag.ts'
 import { nextRecords } from '../next-records.ts'
 import { checkShown, checkTopic, shownField } from '../outdated.ts'
 
@@ -173,9 +173,9 @@ export const GROUPS = [
     run: async ({ client }, { id, topic, partition, to, value }) => {
       if (partition !== undefined && topic === undefined) throw new HttpError(400, 'A partition needs its topic.')
       const target = targetOf(to, value)
-      const own = partitionsOf(await oneGroup(client, id))
-      const committed = own.filter(({ offset }) => offset >= 0)
-      const topics = new Set(topic === undefined ? own.map((one) => one.topic) : [topic])
+      const group = await oneGroup(client, id)
+      const committed = partitionsOf(group).filter(({ offset }) => offset >= 0)
+      const topics = new Set(topic === undefined ? topicsOf(group) : [topic])
       const metadata = (await client.topics(null)).filter(({ name }) => topics.has(name))
       const ids = new Map(metadata.map(({ name, topicId }) => [name, topicId]))
       const all =

@@ -7,7 +7,6 @@ import { schemaRef } from '../../../http/openapi.ts'
 import { HttpError } from '../../../http/routes.ts'
 import { list, text as textShape } from '../../../http/shape.ts'
 import { check, type TopicMetadata } from '../../client/client.ts'
-import { ClientError } from '../../client/client-error.ts'
 import { checkAll } from '../../client/outcomes.ts'
 import { PartitionChooser } from '../../client/partition-chooser.ts'
 import { ACKS, produceBatch } from '../../client/produce.ts'
@@ -39,6 +38,7 @@ const DEFAULT_LIMIT = 50
 const MAX_LIMIT = 200
 const MAX_HEADER_COLUMNS = 10
 const MAX_DOWNLOAD_RECORDS = 1000
+const MAX_COPIES = 50_000
 /** Downloads are split into responses of about this size. The last record of a response may go over the limit. */
 const MAX_DOWNLOAD_BYTES = 4 * 1024 * 1024
 /** The overhead per record header that is assumed when estimating the size of a download. */
@@ -46,6 +46,7 @@ const HEADER_BYTES = 100
 const MAX_RECORD_BODY_BYTES = 16 * 1024 * 1024
 
 const PLACE = required('string', 'Partition and offset, such as 0:42.')
+const PLACES = required('string', 'Partitions and offsets, such as 0:42,1:7.')
 
 const VIEW_FORMATS = {
   keyFormat: optional('string', `Reads the keys as ${PLAIN_FORMATS.join(', ')}, whatever is stated for the topic.`),
@@ -148,8 +149,23 @@ async function encoded(call: Call, record: NewRecord): Promise<PlacedRecord> {
   return (await call.serdes.encodeRecords([{ ...record, place: 'Nothing was written' }], call.topic))[0]!
 }
 
-const partitionFor = ({ serdes }: Call, topic: TopicMetadata, { partition, key }: Omit<NewRecord, 'topic'>) =>
+type Keyed = Pick<NewRecord, 'partition' | 'key'>
+
+const partitionFor = ({ serdes }: Call, topic: TopicMetadata, { partition, key }: Keyed) =>
   partition ?? (key ? serdes.partitionOf(topic.name, key, topic.partitions.length) : undefined)
+
+async function placementsOf(call: Call, topic: TopicMetadata, records: readonly Keyed[]): Promise<Placement[]> {
+  const keys = records.map(({ key }) => key)
+  const found = await holdersOf(call, ledPartitions([topic]), keys)
+  return records.map((record, at) => ({ partition: partitionFor(call, topic, record) ?? null, ...found[at]! }))
+}
+
+function copyOf({ topic }: Call, found: FoundRecord, { name, partitions }: TopicMetadata): Omit<NewRecord, 'topic'> {
+  const record = wholeRecord(found)
+  const source = { topic, partition: found.partition, origins: originsOf(record.headers) }
+  const partition = partitionOfCopy(source, { name, partitions: partitions.length })
+  return { ...record, timestamp: undefined, partition }
+}
 
 async function write(
   call: Call,
@@ -232,14 +248,26 @@ export const RECORDS = [
     returns: Placement,
     run: async (call, { record }) => {
       const [topic, ready] = [await topicOf(call), await encoded(call, fromRecordJson(record))]
-      const partition = partitionFor(call, topic, ready) ?? null
-      if (!ready.key || topic.partitions.length === 1) return { partition, holders: [], isComplete: true }
-      const found = await holdersOf(call, ledPartitions([topic]), ready.key).catch((error) => {
-        // A user may write a topic without the right to read it.
-        if (error instanceof ClientError) return { holders: [], isComplete: false }
-        throw error
-      })
-      return { partition, ...found }
+      return (await placementsOf(call, topic, [ready]))[0]!
+    },
+  }),
+  endpoint({
+    method: 'POST',
+    path: '/api/topics/{topic}/replay-placements',
+    doc: 'Returns the same for the replay of each of some records.',
+    onlyReads: true,
+    readsAll: true,
+    fields: { places: PLACES, to: required('string', 'The topic of the copies.'), ...TOPIC_ID },
+    returns: list(Placement),
+    run: async (call, { places, to }) => {
+      const target = await topicOf({ client: call.client, topic: to, topicId: undefined })
+      const copies = await withRecords(call, unpacked('places', places, 2, MAX_COPIES), (records) =>
+        Array.fromAsync(records, (found) => {
+          const { key, partition } = copyOf(call, found, target)
+          return { key: key && Buffer.from(key), partition }
+        }),
+      )
+      return placementsOf(call, target, copies)
     },
   }),
   endpoint({
@@ -268,7 +296,7 @@ export const RECORDS = [
     path: '/api/topics/{topic}/download',
     doc: 'Returns whole records as `odradek produce --json` reads them; only the first ones if they are many or large.',
     onlyReads: true,
-    fields: { places: required('string', 'Partitions and offsets, such as 0:42,1:7.'), ...TOPIC_ID },
+    fields: { places: PLACES, ...TOPIC_ID },
     returns: list(schemaRef<RecordJson>('Record')),
     run: async (call, { places }) =>
       withRecords(call, unpacked('places', places, 2, MAX_DOWNLOAD_RECORDS), (records) =>
@@ -314,12 +342,13 @@ export const RECORDS = [
     fields: {
       place: PLACE,
       to: optional('string', 'Another topic. Default: the same topic and partition.'),
+      partition: optional('integer', 'Another partition.'),
       ...TOPIC_ID,
       toId: shownField('string', 'The id of the topic `to`.'),
       timestamp: shownField('string', 'The timestamp of the record.'),
     },
     returns: Written,
-    run: (call, { place, to = call.topic, toId, timestamp }) =>
+    run: (call, { place, to = call.topic, partition, toId, timestamp }) =>
       withRecord(call, place, async (found) => {
         checkShown(
           timestamp,
@@ -328,10 +357,8 @@ export const RECORDS = [
         )
         const target = await topicOf({ client: call.client, topic: to, topicId: toId })
         await ownLoopTurn()
-        const record = wholeRecord(found)
-        const source = { topic: call.topic, partition: found.partition, origins: originsOf(record.headers) }
-        const partition = partitionOfCopy(source, { name: to, partitions: target.partitions.length })
-        return write(call, target, { ...record, timestamp: undefined, partition })
+        const copy = copyOf(call, found, target)
+        return write(call, target, { ...copy, partition: partition ?? copy.partition })
       }),
   }),
 ]

@@ -119,6 +119,8 @@ function atMost<Value extends number | undefined>(most: number, name: string, va
   return value
 }
 
+const ENDS = 'The end of each partition, such as 0:42,1:7. Later records stay.'
+
 export const TOPICS = [
   endpoint({
     method: 'GET',
@@ -184,8 +186,16 @@ export const TOPICS = [
     doc: 'Deletes all records of a topic.',
     fields: {
       ...TOPIC_ID,
-      ends: optional('string', 'The end of each partition, such as 0:42,1:7. Later records stay.'),
+      ends: optional('string', ENDS),
     },
+    returns: Emptied,
+    run: (call, { ends }) => empty(call, ends),
+  }),
+  endpoint({
+    method: 'POST',
+    path: '/api/topics/{topic}/truncation',
+    doc: 'Does the same for more partitions than fit into a URL.',
+    fields: { ...TOPIC_ID, ends: required('string', ENDS) },
     returns: Emptied,
     run: (call, { ends }) => empty(call, ends),
   }),

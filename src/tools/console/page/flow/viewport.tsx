@@ -9,6 +9,8 @@ const LEAST_HEIGHT = 320
 const BELOW = 20
 /** The largest zoom, relative to the natural size. */
 const MOST_SCALE = 2
+/** A picture that would have to be smaller to fit opens zoomed in, so that its names can be read. */
+const READABLE_SCALE = 0.65
 /** Panzoom measures the picture to keep it in its frame, which an animation would disturb. */
 const AT_ONCE = { animate: false }
 
@@ -28,7 +30,7 @@ export function useRoom(element: RefObject<HTMLElement | null>): Size | undefine
   return room
 }
 
-/** Shows a whole picture, and lets the user zoom and drag it. The plain wheel still scrolls the page. */
+/** Shows a picture, and lets the user zoom and drag it. The plain wheel still scrolls the page. */
 export function Viewport({ picture, room, children }: { picture: Size; room: Size; children: ComponentChildren }) {
   const canvas = useRef<HTMLDivElement>(null)
   const zoom = useRef<PanzoomObject>(null)
@@ -38,6 +40,8 @@ export function Viewport({ picture, room, children }: { picture: Size; room: Siz
     const panzoom = Panzoom(canvas.current!, {
       contain: 'outside',
       minScale: 1,
+      maxScale: MOST_SCALE / scale,
+      startScale: Math.max(1, READABLE_SCALE / scale),
       cursor: 'grab',
       handleStartEvent: (event) => {
         event.preventDefault()
@@ -82,7 +86,7 @@ export function Viewport({ picture, room, children }: { picture: Size; room: Siz
         >
           +
         </button>
-        <button type="button" onClick={() => zoom.current!.reset(AT_ONCE)}>
+        <button type="button" onClick={() => zoom.current!.reset({ ...AT_ONCE, startScale: 1 })}>
           Fit
         </button>
       </div>

@@ -154,7 +154,14 @@ function SetPassword({ users }: { users: readonly User[] }) {
       <Input label="Name" name="name" required onChange={setName} />
       <Input label="Password" name="password" type="password" required />
       {exists && <Notice>User {name} exists, and its password is replaced.</Notice>}
-      {exists && <OldLogins />}
+      {exists ? (
+        <OldLogins />
+      ) : (
+        <p class="muted">
+          Users from --sasl or a JAAS configuration are not listed. If one has this name, this password replaces its
+          password for SCRAM.
+        </p>
+      )}
       {!exists && acls > 0 && (
         <Notice>
           The new user inherits {counted(acls, 'ACL')} of User:{name}.

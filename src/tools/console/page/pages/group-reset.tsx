@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useMemo, useState } from 'preact/hooks'
 import type { Group, Reset } from '../../answers.ts'
 import { withQuery } from '../address.ts'
 import { call, useLoad } from '../api.ts'
@@ -7,6 +7,7 @@ import { ActionDialog, DialogButton } from '../parts/action.tsx'
 import { Input, Select } from '../parts/fields.tsx'
 import { Notice, Show } from '../parts/layout.tsx'
 import { Table } from '../parts/table.tsx'
+import { usePartitionsWith, useTopicNames } from './group-topics.tsx'
 
 const ALL = 'All partitions'
 const TIME_HINT = dateTime(Date.now())
@@ -31,15 +32,16 @@ export const MembersNotice = ({ members, action }: Pick<Group, 'members'> & { ac
 
 /** Commits exactly the offsets of the preview. When the group's commits move, it loads the preview anew. */
 function ResetDialog(group: Group) {
-  const { id, partitions } = group
+  const { id } = group
   const { members, commits } = useLoad<Group>(withQuery('group', { id })).data ?? group
-  const names = [...new Set(partitions.map((one) => one.topic))]
+  const { own: names, others } = useTopicNames(group)
   const [topic, setTopic] = useState(names.length === 1 ? names[0]! : '')
   const [partition, setPartition] = useState('')
   const [to, setTarget] = useState('earliest')
   const [typed, setTyped] = useState('')
   const needsValue = to in INPUTS
-  const value = to === 'time' ? parseTime(typed) : typed || undefined
+  // A time such as -2h is read once, or each render would ask for another preview.
+  const value = useMemo(() => (to === 'time' ? parseTime(typed) : typed || undefined), [to, typed])
   const path = withQuery('group/reset-preview', {
     id,
     topic: topic || undefined,
@@ -58,8 +60,11 @@ function ResetDialog(group: Group) {
     await call('POST', 'group/offsets', { id, offsets })
     return `Reset the offsets of ${counted(offsets.length, 'partition')}.`
   }
-  const topics = Object.fromEntries([['', 'All topics'], ...names.map((name) => [name, name])])
-  const indexes = partitions.flatMap((one) => (one.topic === topic ? String(one.partition) : []))
+  const topics = Object.fromEntries([
+    ['', names.length > 0 ? 'All topics of the group' : 'Choose…'],
+    ...[...names, ...others].map((name) => [name, name]),
+  ])
+  const indexes = usePartitionsWith(group, topic).flatMap((one) => (one.topic === topic ? String(one.partition) : []))
   const chooseTopic = (name: string) => {
     setTopic(name)
     setPartition('')
@@ -92,7 +97,7 @@ function ResetDialog(group: Group) {
         {needsValue && <Input key={to} {...INPUTS[to]!} name="value" required onChange={setTyped} />}
       </div>
       {typed !== '' && value === undefined && (
-        <p class="muted">Write the time as {TIME_HINT}, or only the time of today.</p>
+        <p class="muted">Write the time as {TIME_HINT}, as the time of today, or as -2h.</p>
       )}
       {commits !== firstCommits && <Notice>The group has committed other offsets, so this preview is new.</Notice>}
       {(!needsValue || value !== undefined) && <Show loaded={preview}>{(reset) => <Changes {...reset} />}</Show>}
@@ -112,7 +117,7 @@ const Changes = ({ changes, notes }: Reset) => (
       label="Preview"
       rows={changes}
       keyOf={({ topic, partition }) => `${topic} ${partition}`}
-      empty="The group has no offsets to reset."
+      empty="The group has no offsets to reset. Choose a topic, and where to continue."
       columns={[
         { name: 'Topic', style: 'fill name', cell: ({ topic }) => topic },
         { name: 'Partition', style: 'number', cell: ({ partition }) => partition },

@@ -9,17 +9,16 @@ import { named } from '../parts/status.tsx'
 const LEAST_AGE_MS = 3000
 const MOST_NAMED = 3
 
-/** Names the open transactions at which a group waits. A group that has committed beyond one does not wait for it. */
-export function BlockingTransactions({ partitions }: Group) {
-  const waiting = partitions.filter(({ lag }) => lag !== 0)
-  const { transactions = [] } = fresh(useLoad<Transactions>(waiting.length > 0 ? 'transactions/open' : null)) ?? {}
+/**
+ * Names the open transactions in a group's partitions. A commit beyond one proves nothing: after a reset to the end, a
+ * consumer with read_committed waits there too.
+ */
+export function BlockingTransactions({ partitions: own }: Group) {
+  const { transactions = [] } = fresh(useLoad<Transactions>(own.length > 0 ? 'transactions/open' : null)) ?? {}
   const blocking = transactions.flatMap(({ id, ageMs, partitions }) => {
     const held = partitions.find(
       ({ topic, partition, firstOffset }) =>
-        firstOffset !== null &&
-        waiting.some(
-          (one) => one.topic === topic && one.partition === partition && (one.committed ?? 0) <= firstOffset,
-        ),
+        firstOffset !== null && own.some((one) => one.topic === topic && one.partition === partition),
     )
     return held && ageMs >= LEAST_AGE_MS ? { id, ageMs, ...held } : []
   })

@@ -50,7 +50,7 @@ function List({ group, topic }: { group: Group; topic: Topic }) {
     return { commits: new Map(places), atMs: Date.now() }
   }, [round])
   const after = Array.from(commits, (commit) => commit.join(':')).join() || undefined
-  const { progress, more } = useSearch(topic, { from: 'oldest', after, headers: [] }, false, round)
+  const { progress, state: topicState, more } = useSearch(topic, { from: 'oldest', after, headers: [] }, false, round)
   const { records, state, error, leftOut } = progress
   const uncommitted = partitions.flatMap(({ partition }) => (commits.has(partition) ? [] : partition))
   const hasUncommitted = records.some(({ partition }) => uncommitted.includes(partition))
@@ -94,7 +94,7 @@ function List({ group, topic }: { group: Group; topic: Topic }) {
       )}
       {group.type === 'share' && <p class="muted">A share group may have acknowledged some of these out of order.</p>}
       {place !== undefined && (
-        <RecordDrawer topic={topic} place={place} places={records.map(placeOf)} onWritten={again} />
+        <RecordDrawer topic={topic} place={place} state={topicState} places={records.map(placeOf)} onWritten={again} />
       )}
     </>
   )

@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks'
 import type { Group, GroupEvents, NextRecords } from '../../answers.ts'
 import { sum } from '../../sum.ts'
 import { change, clientLink, go, link, topicLink, useAddress, withQuery } from '../address.ts'
@@ -11,6 +12,7 @@ import { numbers, Table } from '../parts/table.tsx'
 import { rebalanceLines } from '../rebalances.ts'
 import { ResetOffsets } from './group-reset.tsx'
 import { SkipRecord } from './group-skip.tsx'
+import { OtherTopic, usePartitionsWith } from './group-topics.tsx'
 import { BlockingTransactions } from './group-transactions.tsx'
 import { Unconsumed } from './group-unconsumed.tsx'
 
@@ -65,11 +67,7 @@ export function GroupPage() {
           const facts = { State: <GroupStatus state={state} />, Type: type, Members: count(members.length) }
           // The plots of a share group start out empty, because the brokers keep no offset history for share groups.
           const pastOf: typeof past = (field) => (type === 'share' ? [] : past(field))
-          const missing = !isCurrent
-            ? 'The group does not answer.'
-            : isLagMissing
-              ? 'Some partitions have no commit, or do not answer.'
-              : 'No offset is committed.'
+          const missing = isCurrent ? whyNoLag(group) : 'The group does not answer.'
           return (
             <>
               <Facts
@@ -91,7 +89,7 @@ export function GroupPage() {
                       label="Lag"
                       atMs={loaded.atMs}
                       value={isCurrent ? lag : null}
-                      past={pastOf('lag')}
+                      past={isLagMissing ? [] : pastOf('lag')}
                       missing={missing}
                     />
                     <Plot
@@ -105,7 +103,7 @@ export function GroupPage() {
                     />
                   </div>
                   <Section title="Partitions">
-                    <GroupPartitions {...group} next={next} />
+                    <GroupPartitions group={group} next={next} />
                     <Unchecked unchecked={next?.unchecked.slice(0, 2) ?? []} />
                   </Section>
                   <Section title="Members">
@@ -127,16 +125,22 @@ export function GroupPage() {
   )
 }
 
+const whyNoLag = ({ isLagMissing }: Group): string =>
+  isLagMissing ? 'Some partitions have no commit, or do not answer.' : 'No offset is committed.'
+
 /** Returns the age of the oldest record that the group has not read yet. */
 function lagInTime({ lag, isLagMissing }: Group, next: NextRecords | undefined): string {
   if (lag === 0) return 'none'
-  if (next === undefined) return '–'
+  if (next === undefined) return isLagMissing ? 'unknown' : '–'
   const isComplete = !isLagMissing && next.unchecked.length === 0
   if (next.records.length === 0) return isComplete ? 'none' : '–'
   return `${isComplete ? '' : 'at least '}${duration(Math.max(...next.records.map(({ ageMs }) => ageMs)))}`
 }
 
-function GroupPartitions({ type, partitions, members, next }: Group & { next: NextRecords | undefined }) {
+function GroupPartitions({ group, next }: { group: Group; next: NextRecords | undefined }) {
+  const { type, members } = group
+  const [other, setOther] = useState('')
+  const partitions = usePartitionsWith(group, other)
   // Skipping a record is not offered for a share group. Such a group has no single next record, and its members can
   // reject a bad record themselves.
   const canSkip = !useAbout().isReadOnly && type !== 'share'
@@ -147,49 +151,55 @@ function GroupPartitions({ type, partitions, members, next }: Group & { next: Ne
   const keyOf = ({ topic, partition }: { topic: string; partition: number }) => `${topic} ${partition}`
   const ages = new Map(next?.records.map((record) => [keyOf(record), record.ageMs]))
   return (
-    <Table<Group['partitions'][number]>
-      label="Partitions"
-      rows={partitions}
-      keyOf={keyOf}
-      empty="The group has no offsets and no assignment."
-      columns={[
-        { name: 'Topic', style: 'name narrow', cell: ({ topic }) => <a href={topicLink(topic)}>{topic}</a> },
-        numbers('Partition', ({ partition }) => partition),
-        { name: 'Read by', style: 'fill minor muted', cell: (row) => readers.get(keyOf(row))?.join(', ') },
-        {
-          name: 'Committed',
-          style: 'number',
-          cell: ({ topic, partition, committed }) =>
-            committed === null ? (
-              <span class="muted">no position yet</span>
-            ) : (
-              <a href={topicLink(topic, { partition, from: 'offset', at: committed })}>{count(committed)}</a>
-            ),
-        },
-        numbers('End', ({ end }) => end, { style: 'minor' }),
-        numbers('Lag', ({ lag }) => lag),
-        numbers('Lag in time', (row) => (row.lag ? (ages.get(keyOf(row)) ?? null) : null), {
-          format: (ms) => (ms === null ? '–' : duration(ms)),
-          style: 'minor',
-        }),
-        {
-          name: 'Action',
-          style: 'unnamed',
-          cell: ({ topic, partition, committed, lag }) =>
-            canSkip &&
-            Boolean(lag) && (
-              <button
-                type="button"
-                class="quiet"
-                title={`Skip a record of ${topic}-${partition}`}
-                onClick={() => change({ skip: `${topic}:${partition}:${committed}` })}
-              >
-                Skip<span class="minor"> a record…</span>
-              </button>
-            ),
-        },
-      ]}
-    />
+    <>
+      <Table<Group['partitions'][number]>
+        label="Partitions"
+        rows={partitions}
+        keyOf={keyOf}
+        empty="The group has no offsets and no assignment."
+        columns={[
+          { name: 'Topic', style: 'name narrow', cell: ({ topic }) => <a href={topicLink(topic)}>{topic}</a> },
+          numbers('Partition', ({ partition }) => partition),
+          { name: 'Read by', style: 'fill minor muted', cell: (row) => readers.get(keyOf(row))?.join(', ') },
+          {
+            name: 'Committed',
+            style: 'number',
+            cell: ({ topic, partition, committed }) =>
+              committed === null ? (
+                <span class="muted">no position yet</span>
+              ) : (
+                <a href={topicLink(topic, { partition, from: 'offset', at: committed })}>{count(committed)}</a>
+              ),
+          },
+          numbers('End', ({ end }) => end, { style: 'minor' }),
+          {
+            ...numbers('Lag', ({ lag }) => lag),
+            cell: ({ lag, isLagMissing }) => (isLagMissing ? 'unknown' : count(lag)),
+          },
+          numbers('Lag in time', (row) => (row.lag ? (ages.get(keyOf(row)) ?? null) : null), {
+            format: (ms) => (ms === null ? '–' : duration(ms)),
+            style: 'minor',
+          }),
+          {
+            name: 'Action',
+            style: 'unnamed',
+            cell: ({ topic, partition, committed, lag, isLagMissing }) =>
+              canSkip &&
+              (Boolean(lag) || isLagMissing) && (
+                <button
+                  type="button"
+                  class="quiet"
+                  title={`Skip a record of ${topic}-${partition}`}
+                  onClick={() => change({ skip: [topic, partition, committed ?? []].flat().join(':') })}
+                >
+                  Skip<span class="minor"> a record…</span>
+                </button>
+              ),
+          },
+        ]}
+      />
+      <OtherTopic group={group} onChange={setOther} />
+    </>
   )
 }
 

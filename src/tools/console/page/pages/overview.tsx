@@ -60,7 +60,7 @@ export function OverviewPage() {
               <div class="plots">
                 <Plot
                   id="written"
-                  label="Records per second"
+                  label="Offsets written per second"
                   atMs={cluster.atMs}
                   value={fresh(cluster)?.written ?? null}
                   past={past('written')}
@@ -69,7 +69,7 @@ export function OverviewPage() {
                 />
                 <Plot
                   id="lag"
-                  label={uncommitted.length > 0 ? 'Lag of the groups with commits' : 'Lag of all groups'}
+                  label={uncommitted.length > 0 ? 'Lag of the groups with all commits' : 'Lag of all groups'}
                   atMs={groups.atMs}
                   value={lag}
                   past={pastLag}

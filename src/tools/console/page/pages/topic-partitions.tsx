@@ -87,7 +87,7 @@ export function Partitions({ topic, atMs, isCurrent }: { topic: Topic; atMs: num
       <div class="plots">
         <Plot
           id={`written ${name}`}
-          label="Records per second"
+          label="Offsets written per second"
           atMs={atMs}
           value={written}
           past={past}

@@ -2,7 +2,7 @@ import { useRef } from 'preact/hooks'
 import type { TopicSummary, TopicUse } from '../../answers.ts'
 import { go, topicLink, useAddress } from '../address.ts'
 import { call, fresh, type Loaded, useLoad } from '../api.ts'
-import { clockTime, counted, duration, rate, size } from '../format.ts'
+import { clockTime, counted, duration, parseMs, rate, size } from '../format.ts'
 import { Action } from '../parts/action.tsx'
 import { Input, numberOf, pairsOf, type Values } from '../parts/fields.tsx'
 import { Heading, Option, Show, useFilter } from '../parts/layout.tsx'
@@ -121,20 +121,10 @@ export function TopicsPage() {
   )
 }
 
-const UNIT_MS: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  min: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-}
-
 function retentionMsOf(text: string): string {
-  if (/^(forever|-1)$/i.test(text)) return '-1'
-  const [, number, unit = ''] = /^(\d+(?:\.\d+)?) ?(ms|s|m|min|h|d)$/.exec(text) ?? []
-  if (number === undefined) throw new Error(`Retention ${text}: write it as 90s, 12h, 7d or forever.`)
-  return String(Math.round(Number(number) * UNIT_MS[unit]!))
+  const ms = parseMs(text)
+  if (ms === undefined) throw new Error(`Retention ${text}: write it as 90s, 12h, 7d or forever.`)
+  return ms
 }
 
 async function create({

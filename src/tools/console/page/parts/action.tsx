@@ -97,6 +97,10 @@ export function ActionDialog(props: DialogProps) {
     },
     [],
   )
+  const buttons = useRef<HTMLDivElement>(null)
+  useLayoutEffect(() => {
+    if (problem || typed === 'warned') buttons.current!.scrollIntoView({ block: 'nearest' })
+  }, [problem, typed])
   const submit = async (event: SubmitEvent) => {
     event.preventDefault()
     if (life.running || props.isBlocked) return
@@ -143,7 +147,7 @@ export function ActionDialog(props: DialogProps) {
         )}
         {problem && <Notice tone="bad">{problem}</Notice>}
         {typed === 'warned' && <Notice>Press Escape again to discard what you have typed.</Notice>}
-        <div class="actions">
+        <div ref={buttons} class="actions">
           <button type="button" onClick={() => stops() || onClose()}>
             Cancel
           </button>

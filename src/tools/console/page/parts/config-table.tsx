@@ -1,9 +1,16 @@
 import type { ComponentChildren } from 'preact'
 import type { Config } from '../../answers.ts'
-import { useLoad } from '../api.ts'
+import { type Loaded, topicPath, useLoad } from '../api.ts'
 import { duration, size } from '../format.ts'
 import { Show, useFilter } from './layout.tsx'
 import { Table } from './table.tsx'
+
+const POLICY_MS = 4000
+
+export function useCleanupPolicy(topic: string): Loaded<string> {
+  const { data, ...rest } = useLoad<Config[]>(topicPath(topic, '/configs'), { leastMs: POLICY_MS })
+  return { ...rest, ...(data && { data: data.find(({ name }) => name === 'cleanup.policy')?.value ?? 'delete' }) }
+}
 
 /** Shows the configuration of a topic or a broker as a table. `action` renders the button for each row. */
 export function ConfigTable({ path, action }: { path: string; action?(config: Config): ComponentChildren }) {

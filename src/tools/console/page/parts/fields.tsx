@@ -30,6 +30,8 @@ interface FieldProps {
 
 interface InputProps extends FieldProps {
   readonly type?: 'text' | 'number' | 'password' | 'search' | 'datetime-local'
+  /** The text, if the caller keeps it in place of the field. */
+  readonly text?: string
   readonly hint?: string
   readonly required?: boolean
   readonly min?: number
@@ -40,14 +42,14 @@ interface InputProps extends FieldProps {
   readonly rows?: number
 }
 
-export function Input({ label, initial, hint, onChange, rows, type = 'text', ...rest }: InputProps) {
+export function Input({ label, initial, text, hint, onChange, rows, type = 'text', ...rest }: InputProps) {
   const [value, setValue] = useState(String(initial ?? ''))
   const onInput = ({ currentTarget }: Event) => {
     const typed = (currentTarget as HTMLInputElement).value
     setValue(typed)
     onChange?.(typed)
   }
-  const common = { ...rest, value, onInput, placeholder: hint, spellcheck: false, autocomplete: 'off' }
+  const common = { ...rest, value: text ?? value, onInput, placeholder: hint, spellcheck: false, autocomplete: 'off' }
   return (
     // biome-ignore lint/a11y/noLabelWithoutControl: the control is inside
     <label class={`field ${type}`}>

@@ -1,3 +1,4 @@
+import { useLayoutEffect, useRef } from 'preact/hooks'
 import { useBrief } from './brief.ts'
 
 const SHOWN_MS = 6000
@@ -16,9 +17,19 @@ export const toastError = (error: unknown): void => show({ text: (error as Error
 export function Toasts() {
   const [current, setCurrent] = useBrief<Toast>(SHOWN_MS)
   show = setCurrent
+  const box = useRef<HTMLParagraphElement>(null)
+  // The popover that was shown last lies above each open dialog.
+  useLayoutEffect(() => {
+    box.current?.hidePopover()
+    box.current?.showPopover()
+  }, [current])
   return (
     <div class="toasts" role="status">
-      {current && <p class={current.isError ? 'bad' : ''}>{current.text}</p>}
+      {current && (
+        <p ref={box} popover="manual" class={current.isError ? 'bad' : ''}>
+          {current.text}
+        </p>
+      )}
     </div>
   )
 }

@@ -1,10 +1,13 @@
 // Counts or downloads all matches of a search, of which the list has only the first.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { Matches } from '../../answers.ts'
-import { call, topicPath } from '../api.ts'
+import { ApiError, call, topicPath } from '../api.ts'
 import { count, counted } from '../format.ts'
+import { toastError } from '../parts/toasts.tsx'
 import { save, uncommitted } from './download.ts'
 import type { TopicRef } from './search.ts'
+
+const REPLACED = new Error('The search has changed.')
 
 const NOTHING = { count: 0, uncommitted: 0, undecoded: 0, searched: 0, remaining: 0 }
 
@@ -41,18 +44,31 @@ function resultOf(totals: Totals, isSaved: boolean): string {
     : `${counted(totals.count, 'record')} in all${left && `, including ${left}`}.${doubt}`
 }
 
-/** @param isOffered false once the list has all matches. What has begun before goes on. */
-export function AllMatches({ topic, scope, isOffered }: { topic: TopicRef; scope: object; isOffered: boolean }) {
+interface AllMatchesProps {
+  readonly topic: TopicRef
+  readonly scope: object
+  /** A result goes when this state of the topic does. */
+  readonly state: string
+  /** False once the list has all matches. What has begun before goes on. */
+  readonly isOffered: boolean
+  onStart(): void
+  /** Called with a sentence for the user if the topic has lost records that the result needs. */
+  onOutdated(outcome: string): void
+}
+
+export function AllMatches({ topic, scope, state, isOffered, onStart, onOutdated }: AllMatchesProps) {
   const [totals, setTotals] = useState<Totals | undefined>(undefined)
   const [result, setResult] = useState('')
   const running = useRef<AbortController | undefined>(undefined)
-  useEffect(() => () => running.current?.abort(), [])
+  useEffect(() => () => running.current?.abort(REPLACED), [])
+  useEffect(() => setResult(''), [state])
   const run = async (lines: boolean) => {
     running.current?.abort()
     running.current = new AbortController()
     const { signal } = running.current
     // A browser keeps blobs outside of the page's memory, and large ones on disk.
     const parts: Blob[] = []
+    onStart()
     setTotals(NOTHING)
     try {
       const all = await walk(topic, { ...scope, lines }, signal, (now, text) => {
@@ -63,7 +79,9 @@ export function AllMatches({ topic, scope, isOffered }: { topic: TopicRef; scope
       setResult(resultOf(all, lines))
     } catch (error) {
       const what = lines ? 'Nothing was downloaded.' : 'The count is unknown.'
-      setResult(`${signal.aborted ? 'Cancelled.' : (error as Error).message} ${what}`)
+      if (signal.reason === REPLACED) toastError(new Error(`${REPLACED.message} ${what}`))
+      else if (error instanceof ApiError && error.isConflict) onOutdated(what)
+      else setResult(`${signal.aborted ? 'Cancelled.' : (error as Error).message} ${what}`)
     }
     setTotals(undefined)
   }

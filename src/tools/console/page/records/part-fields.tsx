@@ -35,7 +35,7 @@ function formatsOf({ subjects, proposal, first }: PartFieldsProps, chosen: strin
   }
 }
 
-/** While the user has typed nothing, the text is an example of the chosen format. */
+/** Until the user touches the text, it is an example of the chosen format. An emptied field stays empty. */
 export function PartFields(props: PartFieldsProps) {
   const { part, topic, proposal, first, onChange } = props
   const [encoding, setEncoding] = useState<Encoding>(first)
@@ -64,14 +64,13 @@ export function PartFields(props: PartFieldsProps) {
   return (
     <div class="part">
       <Input
-        key={example}
         label={name}
         name={part}
         {...(rows > 1 && { rows })}
         hint={part === 'key' || first.original === null ? 'null' : ''}
-        initial={text}
+        text={now}
         onChange={(input) => {
-          isTyped.current = input !== ''
+          isTyped.current = true
           setTyped(input)
         }}
       />

@@ -1,64 +1,89 @@
-// Tells in the produce dialog where a record goes. Client libraries hash keys differently, and a tombstone in another
+// Tells where the records of Produce, Edit and Replay go. Client libraries hash keys differently, and a tombstone in another
 // partition than its key's records deletes nothing.
 import { useEffect, useState } from 'preact/hooks'
 import type { Placement } from '../../answers.ts'
 import { call, topicPath } from '../api.ts'
-import { ranges } from '../format.ts'
+import { count, counted, ranges } from '../format.ts'
 import { Notice } from '../parts/layout.tsx'
 
 const TYPING_MS = 300
 
-/** Returns undefined until the answer for this key is there, and null if there is no key or no answer. */
-export function usePlacement(topic: string, key: object | undefined): Placement | null | undefined {
-  const question = topic && key && Object.keys(key).length > 0 ? JSON.stringify([topic, key]) : undefined
-  const [last, setLast] = useState<{ question: string; answer: Placement | null } | undefined>(undefined)
+/** The body of a request for placements, with its route. */
+type Question = readonly [path: string, body: object]
+
+/** Returns undefined until the answers to these questions are there, and null if one has failed. */
+export function usePlacements(questions: readonly Question[], delayMs = 0): Placement[] | null | undefined {
+  const asked = JSON.stringify(questions)
+  const [last, setLast] = useState<{ asked: string; answer: Placement[] | null } | undefined>(undefined)
   useEffect(() => {
-    if (question === undefined) return
     const request = new AbortController()
     const ask = async () => {
-      const body = { record: { ...key, value: null } }
-      // The write itself reports a key that cannot be encoded.
-      const answer = await call<Placement>('POST', topicPath(topic, '/placement'), body, request.signal).catch(
-        () => null,
-      )
-      if (!request.signal.aborted) setLast({ question, answer })
+      const calls = questions.map(([path, body]) => call<Placement | Placement[]>('POST', path, body, request.signal))
+      const answers = await Promise.all(calls).catch(() => null)
+      if (!request.signal.aborted) setLast({ asked, answer: answers?.flat() ?? null })
     }
-    const timer = setTimeout(ask, TYPING_MS)
+    const timer = setTimeout(ask, delayMs)
     return () => {
       clearTimeout(timer)
       request.abort()
     }
-  }, [question])
-  return question === undefined ? null : last?.question === question ? last.answer : undefined
+  }, [asked])
+  return questions.length === 0 ? [] : last?.asked === asked ? last.answer : undefined
 }
+
+export function useKeyPlacement(topic: string, key: object | undefined): Placement[] | undefined {
+  const hasKey = topic && key && Object.keys(key).length > 0
+  const question = [topicPath(topic, '/placement'), { record: { ...key, value: null } }] as const
+  const placements = usePlacements(hasKey ? [question] : [], TYPING_MS)
+  // The write itself reports a key that cannot be encoded.
+  return placements === null ? [] : placements
+}
+
+/** For each record the partition that the user has chosen, if any. */
+export type Chosen = readonly (number | undefined)[]
 
 interface NoteProps {
-  readonly placement: Placement | null | undefined
-  /** The partition that the user has chosen. */
-  readonly chosen: number | undefined
-  onChoose(partition: number): void
+  readonly placements: readonly Placement[] | null | undefined
+  readonly chosen: Chosen
+  onChoose(partitions: Chosen): void
 }
 
-export function PlacementNote({ placement, chosen, onChoose }: NoteProps) {
-  if (placement === undefined) return <p class="muted">Looking for the partition of this key…</p>
-  const partition = chosen ?? placement?.partition ?? null
-  if (placement === null || partition === null) return null
-  const others = placement.holders.filter((one) => one !== partition)
-  if (others.length === 0) {
-    const isUnsure = !placement.isComplete && placement.holders.length === 0
+export function PlacementNote({ placements, chosen, onChoose }: NoteProps) {
+  if (placements === undefined) return <p class="muted">Looking for the partition of each key…</p>
+  if (placements === null) return <Notice>The console cannot tell in which partitions these keys lie.</Notice>
+  const ways = placements.map(({ partition, holders }, at) => {
+    const to = chosen[at] ?? partition
+    return { to, others: to === null ? [] : holders.filter((one) => one !== to), holders }
+  })
+  const astray = ways.filter(({ others }) => others.length > 0)
+  const partitions = [...new Set(ways.flatMap(({ to }) => to ?? []))]
+  if (partitions.length === 0) return null
+  const goes = `${ways.length === 1 ? 'The record goes' : 'The records with a key go'} to ${partitionsText(partitions)}`
+  if (astray.length === 0) {
+    const isUnsure = placements.some(({ isComplete, holders }) => !isComplete && holders.length === 0)
     return (
       <p class="muted">
-        The record goes to partition {partition}. {isUnsure && 'Not all records could be searched for this key.'}
+        {goes}. {isUnsure && 'Not all records could be searched for each key.'}
       </p>
     )
   }
+  const { others } = astray[0]!
+  // Of several records, one that already goes to a partition of its key stays there.
+  const follow = () =>
+    onChoose(ways.map((way, at) => (ways.length > 1 && way.holders.includes(way.to!) ? chosen[at] : way.others[0])))
   return (
     <Notice>
-      The record goes to partition {partition}, but records with this key lie in partition{others.length > 1 && 's'}{' '}
-      {ranges(others)}. It does not replace or delete those.{' '}
-      <button type="button" onClick={() => onChoose(others[0]!)}>
-        Use partition {others[0]}
-      </button>
+      {ways.length === 1
+        ? `${goes}, but records with this key lie in ${partitionsText(others)}. It does not replace or delete those. `
+        : `For ${count(astray.length)} of ${counted(ways.length, 'record')}, records with the same key lie in another partition. The copies do not follow, replace or delete those. `}
+      {(ways.length === 1 || astray.some(({ to, holders }) => !holders.includes(to!))) && (
+        <button type="button" onClick={follow}>
+          {ways.length === 1 ? `Use partition ${others[0]}` : 'Use the partitions of the keys'}
+        </button>
+      )}
     </Notice>
   )
 }
+
+const partitionsText = (partitions: readonly number[]): string =>
+  `partition${partitions.length > 1 ? 's' : ''} ${ranges(partitions)}`

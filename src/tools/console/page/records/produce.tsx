@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import type { Placement, Proposals, ShownRecord, Written } from '../../answers.ts'
 import { withQuery } from '../address.ts'
-import { call, type Loaded, topicPath, useAbout, useLoad } from '../api.ts'
+import { call, type Loaded, topicPath, useLoad } from '../api.ts'
 import { counted } from '../format.ts'
 import { ActionDialog, DialogButton } from '../parts/action.tsx'
 import { Checkbox, Input, numberOf, Select, type Values } from '../parts/fields.tsx'
@@ -19,7 +19,7 @@ import {
   recordOf,
 } from './draft.ts'
 import { PartFields } from './part-fields.tsx'
-import { PlacementNote, usePlacement } from './placement.tsx'
+import { PlacementNote, useKeyPlacement } from './placement.tsx'
 import type { TopicRef } from './search.ts'
 import { useSubjects } from './subjects.tsx'
 import { TargetTopic, targetOf, UncommittedNotice, useTargets } from './target.tsx'
@@ -31,53 +31,37 @@ import { useViewFormats } from './view-formats.tsx'
  */
 const lastDrafts = new Map<string, Draft>()
 
-/** Each load of the proposed formats reads the newest records of the topic. */
-const PROPOSALS_MS = 10_000
-
 export const writtenText = ({ topic, partition, offset }: Written): string =>
   `Written to ${topic}, partition ${partition}, offset ${offset}.`
 
 export const MAY_BE_WRITTEN = 'The record may have been written.'
 
-export function Produce({ topic, onDone }: { topic: TopicRef; onDone(): void }) {
-  // The form cannot be shown until the subjects and the formats are loaded. Poll them in the background, so that the
-  // dialog opens without a delay.
-  const subjects = useSubjects({ once: false })
-  const formats = useLoad<Proposals>(useAbout().isReadOnly ? null : topicPath(topic.name, '/formats'), {
-    leastMs: PROPOSALS_MS,
-  })
-  return (
-    <DialogButton label="Produce" title={`Produce a record to ${topic.name}`} style="primary">
-      <ProduceDialog topic={topic} subjects={subjects} formats={formats} onDone={onDone} />
-    </DialogButton>
-  )
-}
-
-function ProduceDialog({
-  topic,
-  subjects,
-  formats,
-  onDone,
-}: { topic: TopicRef } & Pick<RecordDialogProps, 'subjects' | 'formats' | 'onDone'>) {
-  const ownSubjects = useSubjects()
-  const ownFormats = useLoad<Proposals>(formats.data ? null : topicPath(topic.name, '/formats'), { once: true })
-  return (
-    <RecordDialog
-      title={`Produce a record to ${topic.name}`}
-      to={topic}
-      subjects={subjects.data ? subjects : ownSubjects}
-      formats={formats.data ? formats : ownFormats}
-      begin={(_, proposals) => lastDrafts.get(topic.name) ?? emptyDraft(proposals)}
-      onSubmit={(draft) => lastDrafts.set(topic.name, draft)}
-      onDone={onDone}
-    />
-  )
-}
-
-interface EditProps {
+interface ProduceProps {
   readonly topic: TopicRef
-  readonly place: string
   onDone(): void
+}
+
+export const Produce = (props: ProduceProps) => (
+  <DialogButton label="Produce" title={`Produce a record to ${props.topic.name}`} style="primary">
+    <ProduceDialog {...props} />
+  </DialogButton>
+)
+
+const ProduceDialog = ({ topic, onDone }: ProduceProps) => (
+  <RecordDialog
+    title={`Produce a record to ${topic.name}`}
+    to={topic}
+    subjects={useSubjects()}
+    formats={useLoad<Proposals>(topicPath(topic.name, '/formats'), { once: true })}
+    begin={(_, proposals) => lastDrafts.get(topic.name) ?? emptyDraft(proposals)}
+    // A partition was chosen for one key, and would not fit the next.
+    onSubmit={(draft) => lastDrafts.set(topic.name, { ...draft, partition: undefined })}
+    onDone={onDone}
+  />
+)
+
+interface EditProps extends ProduceProps {
+  readonly place: string
 }
 
 const EDIT = 'Produce a changed copy of this record'
@@ -149,7 +133,7 @@ function RecordDialog(props: RecordDialogProps) {
   const initial = first.current
   const [key, setKey] = useState<DraftPart | undefined>(undefined)
   const [isTombstone, setTombstone] = useState(false)
-  const placement = usePlacement(to.name, initial && fieldsOf('key', key ?? initial.key, initial))
+  const placements = useKeyPlacement(to.name, initial && fieldsOf('key', key ?? initial.key, initial))
   const run = async (values: Values) => {
     const draft = filledIn(initial!, values)
     props.onSubmit?.(draft)
@@ -164,7 +148,7 @@ function RecordDialog(props: RecordDialogProps) {
       title={title}
       confirm="Produce"
       isWide
-      isBlocked={!initial || (isTombstone && placement === undefined)}
+      isBlocked={!initial || (isTombstone && placements === undefined)}
       doubt={MAY_BE_WRITTEN}
       run={run}
       onInput={({ tombstone }) => setTombstone(tombstone !== undefined)}
@@ -178,15 +162,22 @@ function RecordDialog(props: RecordDialogProps) {
           formats={formats}
           error={props.subjects.error ?? (formats.data ? undefined : formats.error)}
           kept={keepsBytes(key ?? initial.key, initial.key) ? props.keyPartition : undefined}
-          placement={placement}
+          placements={placements}
           setKey={setKey}
         />
       ) : (
-        begin && <p class="loading">Loading…</p>
+        begin && <Waiting loads={[formats, props.subjects]} />
       )}
     </ActionDialog>
   )
 }
+
+const Waiting = ({ loads }: { loads: readonly Loaded<unknown>[] }) =>
+  loads.some(({ isLate }) => isLate) ? (
+    <Notice>The schema registry or the broker is slow to tell the schema of this topic. The form waits for it.</Notice>
+  ) : (
+    <p class="loading">Loading…</p>
+  )
 
 interface RecordFieldsProps extends Pick<RecordDialogProps, 'formats'> {
   readonly topic: string
@@ -195,18 +186,13 @@ interface RecordFieldsProps extends Pick<RecordDialogProps, 'formats'> {
   readonly error: Error | undefined
   /** The partition that a copy keeps, since its key is unchanged. */
   readonly kept: number | undefined
-  readonly placement: Placement | null | undefined
+  readonly placements: readonly Placement[] | undefined
   setKey(key: DraftPart): void
 }
 
-function RecordFields({ topic, draft, subjects, formats, error, kept, placement, setKey }: RecordFieldsProps) {
+function RecordFields({ topic, draft, subjects, formats, error, kept, placements, setKey }: RecordFieldsProps) {
   const [typedPartition, setTypedPartition] = useState<string | undefined>(undefined)
-  const [choices, setChoices] = useState(0)
-  const partition = String(typedPartition ?? kept ?? draft.partition ?? '')
-  const choose = (chosen: number) => {
-    setTypedPartition(String(chosen))
-    setChoices(choices + 1)
-  }
+  const partition = String(typedPartition ?? kept ?? '')
   return (
     <>
       {error && <Notice>The console cannot tell whether this topic has a schema. {error.message}</Notice>}
@@ -236,19 +222,22 @@ function RecordFields({ topic, draft, subjects, formats, error, kept, placement,
       )}
       <div class="row">
         <Input
-          key={`${kept} ${choices}`}
           label="Partition"
           name="partition"
           type="number"
           min={0}
           hint="by the key"
-          initial={partition}
+          text={partition}
           onChange={setTypedPartition}
         />
         <Select label="Acks" name="acks" options={['all', 'leader']} initial={draft.acks} />
       </div>
       <Checkbox label="Tombstone: the value is null" name="tombstone" />
-      <PlacementNote placement={placement} chosen={numberOf(partition)} onChoose={choose} />
+      <PlacementNote
+        placements={placements}
+        chosen={[numberOf(partition)]}
+        onChoose={([one]) => setTypedPartition(String(one))}
+      />
     </>
   )
 }

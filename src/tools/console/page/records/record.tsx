@@ -27,6 +27,8 @@ interface RecordProps {
   readonly topic: TopicRef
   /** Partition and offset, such as 0:42. */
   readonly place: string
+  /** The record is loaded anew when this state of the topic changes. */
+  readonly state: string
   onWritten(): void
 }
 
@@ -83,12 +85,13 @@ function scrolls({ key, target }: KeyboardEvent): boolean {
   )
 }
 
-function WholeRecord({ topic, place, onWritten }: RecordProps) {
+function WholeRecord({ topic, place, state, onWritten }: RecordProps) {
   const [wantsAll, setWantsAll] = useState(false)
   const path = topicPath(topic.name, '/record')
   const query = { place, topicId: topic.id, ...useViewFormats() }
-  const first = useLoad<ShownRecord>(withQuery(path, query), { once: true })
-  const all = useLoad<ShownRecord>(wantsAll ? withQuery(path, { ...query, view: 'all' }) : null, { once: true })
+  const options = { once: true, round: state, keepsLast: true }
+  const first = useLoad<ShownRecord>(withQuery(path, query), options)
+  const all = useLoad<ShownRecord>(wantsAll ? withQuery(path, { ...query, view: 'all' }) : null, options)
   const showAll = wantsAll ? undefined : () => setWantsAll(true)
   const done = () => {
     close()

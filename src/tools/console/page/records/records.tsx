@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { Config, ShownRecord, Topic } from '../../answers.ts'
+import type { ShownRecord, Topic } from '../../answers.ts'
 import { change, go, useAddress } from '../address.ts'
-import { topicPath, useLoad } from '../api.ts'
 import { count } from '../format.ts'
+import { useCleanupPolicy } from '../parts/config-table.tsx'
 import { numberOf } from '../parts/fields.tsx'
 import { Notice } from '../parts/layout.tsx'
 import { Status } from '../parts/status.tsx'
@@ -38,10 +38,15 @@ export function Records({ topic, round, searchAgain }: RecordsProps) {
   const place = useAddress().query.record
   const { criteria, isLive } = useCriteria()
   const { from, at, partition, key, text, where, headers, isLatest } = criteria
-  const { progress, scope, more, stop } = useSearch(topic, criteria, isLive, round)
+  const { progress, scope, state: topicState, renew, more, stop } = useSearch(topic, criteria, isLive, round)
   const { records, state, error, leftOut } = progress
   const search = JSON.stringify([from, at, partition, key, text, where, isLatest, round])
   const { selected, deselect, column: selection } = useSelection(records, search)
+  const [failed, setFailed] = useState<Failed | undefined>(undefined)
+  const onOutdated = (outcome: string) => {
+    setFailed({ search, outcome })
+    renew()
+  }
   const chosen = stillIn(topic, selected)
   const isPartial = state !== 'done' && !isLive
   const isReady = state !== 'failed' && (!isLatest || progress.latest?.remaining === 0)
@@ -59,6 +64,7 @@ export function Records({ topic, round, searchAgain }: RecordsProps) {
         <HeaderChoice known={progress.headerNames} chosen={headers} />
       </SearchForm>
       {error && !error.isOutage && <Notice tone="bad">{error.message}</Notice>}
+      <Outdated failed={failed} search={search} />
       <Gaps {...progress} />
       <EmptyColumns {...progress} />
       <div class="results">
@@ -90,7 +96,15 @@ export function Records({ topic, round, searchAgain }: RecordsProps) {
             />
           )}
           {isReady && scope && (
-            <AllMatches key={JSON.stringify([scope, round])} topic={topic} scope={scope} isOffered={isPartial} />
+            <AllMatches
+              key={JSON.stringify([scope, round])}
+              topic={topic}
+              scope={scope}
+              state={topicState}
+              isOffered={isPartial}
+              onStart={() => setFailed(undefined)}
+              onOutdated={onOutdated}
+            />
           )}
           {(chosen.length > 0 || !isPartial) && <Download topic={topic} records={records} chosen={chosen} />}
         </div>
@@ -114,11 +128,28 @@ export function Records({ topic, round, searchAgain }: RecordsProps) {
         </p>
       )}
       {place !== undefined && (
-        <RecordDrawer topic={topic} place={place} places={records.map(placeOf)} onWritten={searchAgain} />
+        <RecordDrawer
+          topic={topic}
+          place={place}
+          state={topicState}
+          places={records.map(placeOf)}
+          onWritten={searchAgain}
+        />
       )}
     </>
   )
 }
+
+/** A count or a download that has failed, since the topic no longer has the state that the search had found. */
+interface Failed {
+  readonly search: string
+  readonly outcome: string
+}
+
+const Outdated = ({ failed, search }: { failed: Failed | undefined; search: string }) =>
+  failed?.search === search ? (
+    <Notice>{failed.outcome} The topic has changed since the search, so the list is new. Try again.</Notice>
+  ) : null
 
 function Download({ topic, records, chosen }: { topic: Topic } & Record<'records' | 'chosen', readonly ShownRecord[]>) {
   const saved = chosen.length > 0 ? chosen : records.filter((record) => !isUncommitted(record))
@@ -134,9 +165,8 @@ function Download({ topic, records, chosen }: { topic: Topic } & Record<'records
 
 /** A user who may not read the configs of a topic gets the switch in any case. */
 function LatestSwitch({ topic, isOn }: { topic: string; isOn: boolean }) {
-  const { data, error } = useLoad<Config[]>(topicPath(topic, '/configs'), { once: true })
-  const isCompacted = data?.some(({ name, value }) => name === 'cleanup.policy' && value?.includes('compact'))
-  if (!isOn && !isCompacted && !error) return null
+  const { data, error } = useCleanupPolicy(topic)
+  if (!isOn && !data?.includes('compact') && (!error || error.isOutage)) return null
   return (
     <button
       type="button"

@@ -5,10 +5,11 @@ import { count, counted } from '../format.ts'
 import { ActionDialog, DialogButton, type Steps } from '../parts/action.tsx'
 import type { Values } from '../parts/fields.tsx'
 import { Notice } from '../parts/layout.tsx'
+import { type Chosen, PlacementNote, usePlacements } from './placement.tsx'
 import { MAY_BE_WRITTEN, writtenText } from './produce.tsx'
 import { inLogOrder, placeOf, type TopicRef } from './search.ts'
 import { subjectOf, useSubjects } from './subjects.tsx'
-import { EACH_HOME, type Targets, TargetTopic, targetOf, UncommittedNotice, useTargets } from './target.tsx'
+import { EACH_HOME, TargetTopic, targetOf, UncommittedNotice, useTargets } from './target.tsx'
 
 interface ReplayProps {
   readonly topic: TopicRef
@@ -45,21 +46,39 @@ function ReplayDialog(props: ReplayProps) {
   // A second attempt continues behind the records that the first has written.
   const written = useRef<Written[]>([]).current
   const ordered = inLogOrder(records)
-  const writeRest = async (chosen: string, { signal, onProgress }: Steps) => {
+  const [choice, setChoice] = useState<{ to?: string; partitions: Chosen }>({ partitions: [] })
+  const homes = ordered.map((record) => targets?.homeOf(record) ?? '')
+  const proposed = homes.includes('') ? '' : new Set(homes).size > 1 ? EACH_HOME : homes[0]!
+  const target = choice.to ?? proposed
+  const topicOf = (record: ShownRecord) => (target === EACH_HOME ? targets!.homeOf(record) : target)
+  const byTopic = [...Map.groupBy(target === '' ? [] : ordered, topicOf)]
+  const placements = usePlacements(
+    byTopic.map(([to, some]) => [
+      topicPath(topic.name, '/replay-placements'),
+      { places: some.map(placeOf).join(), to, topicId: topic.id },
+    ]),
+  )
+  const placed = byTopic.flatMap(([, some]) => some)
+  const writeRest = async ({ signal, onProgress }: Steps) => {
     for (const record of ordered.slice(written.length)) {
       if (ordered.length > 1) onProgress(written.length, ordered.length)
       if (signal.aborted) return
-      const to = chosen === EACH_HOME ? targets!.homeOf(record) : chosen
+      const [to, partition] = [topicOf(record), choice.partitions[placed.indexOf(record)]]
       const shown = { topicId: topic.id, toId: targets!.idOf(to), timestamp: String(record.timestamp) }
       // The request is not aborted, since only its answer tells whether the record was written.
       written.push(
-        await call<Written>('POST', topicPath(topic.name, '/replay'), { place: placeOf(record), to, ...shown }),
+        await call<Written>('POST', topicPath(topic.name, '/replay'), {
+          place: placeOf(record),
+          to,
+          partition,
+          ...shown,
+        }),
       )
     }
   }
   const run = async (values: Values, steps: Steps) => {
-    const chosen = targetOf(values.to)
-    const error = await writeRest(chosen, steps).catch((cause: ApiError) => cause)
+    targetOf(values.to)
+    const error = await writeRest(steps).catch((cause: ApiError) => cause)
     const next = ordered[written.length]
     onWritten(ordered.slice(0, written.length), next === undefined)
     if (next === undefined) return resultOf(written)
@@ -72,9 +91,27 @@ function ReplayDialog(props: ReplayProps) {
     )
   }
   return (
-    <ActionDialog title={titleOf(props)} confirm="Replay" doubt={MAY_BE_WRITTEN} isBlocked={!targets} run={run}>
+    <ActionDialog
+      title={titleOf(props)}
+      confirm="Replay"
+      doubt={MAY_BE_WRITTEN}
+      isBlocked={!targets || placements === undefined}
+      run={run}
+    >
       <p>Writes each record again with the same key, value and headers, and with the current time.</p>
-      {targets ? <ReplayFields targets={targets} records={records} /> : <p class="loading">Loading…</p>}
+      {targets ? (
+        <>
+          <TargetTopic topic={proposed} topics={targets.topics} onChange={(to) => setChoice({ to, partitions: [] })} />
+          <ReplayNotes records={ordered} homes={homes} to={target} />
+          <PlacementNote
+            placements={placements}
+            chosen={choice.partitions}
+            onChoose={(partitions) => setChoice({ ...choice, partitions })}
+          />
+        </>
+      ) : (
+        <p class="loading">Loading…</p>
+      )}
     </ActionDialog>
   )
 }
@@ -87,20 +124,15 @@ function resultOf(written: readonly Written[]): string {
     : `Written: ${countsText(topics, 'to')}.`
 }
 
-function ReplayFields({ targets, records }: Pick<ReplayProps, 'records'> & { targets: Targets }) {
+function ReplayNotes({ records, homes, to }: Pick<ReplayProps, 'records'> & { homes: readonly string[]; to: string }) {
   const { data: subjects = [] } = useSubjects()
-  const [chosen, choose] = useState<string | undefined>(undefined)
-  const homes = records.map(targets.homeOf)
   const areMixed = new Set(homes).size > 1
-  const proposed = homes.includes('') ? '' : areMixed ? EACH_HOME : homes[0]!
-  const to = chosen ?? proposed
   const undecoded = records.flatMap(({ value }, at) => {
     const subject = subjectOf(to === EACH_HOME ? homes[at]! : to, 'value')
     return value !== null && value.decoded === null && subjects.includes(subject) ? subject : []
   })
   return (
     <>
-      <TargetTopic topic={proposed} topics={targets.topics} onChange={choose} />
       {to === EACH_HOME && <p>{countsText(homes, 'to')}.</p>}
       {to !== EACH_HOME && areMixed && (
         <Notice>These records come from different topics: {countsText(homes, 'from')}.</Notice>

@@ -1,7 +1,8 @@
 // Runs a record search as a series of short requests. Each request continues at the cursor from the previous response.
 // This lets the page show the progress of the search, and stop it.
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import type { Found, Latest, ShownRecord, Topic } from '../../answers.ts'
+import { sum } from '../../sum.ts'
 import { type ApiError, call, reloadAll, topicPath } from '../api.ts'
 
 const PAGE_RECORDS = 50
@@ -235,14 +236,26 @@ export function stillIn({ partitions }: Topic, records: readonly ShownRecord[]):
   return records.filter(({ partition, offset }) => offset >= (starts.get(partition) ?? 0))
 }
 
+const startsOf = (topic: Topic | undefined): Map<number, number> =>
+  new Map(topic?.partitions.flatMap(({ partition, logStart }) => (logStart === null ? [] : [[partition, logStart]])))
+
 /**
- * A Preact hook that runs a search for records, once the topic is loaded. It runs the same search again if `round`
- * changes, or if all records that it has found are deleted.
+ * A Preact hook that runs a search for records, once the topic is loaded, and again if `round` changes.
+ *
+ * The list, its count, its open record and its download belong to one `state` of the topic, which changes when records
+ * are removed. The search begins anew if it has lost something, or if one of the others calls `renew`.
  */
 export function useSearch(topic: Topic | undefined, criteria: Criteria, isLive: boolean, round: number) {
   const [search, setSearch] = useState<Search | undefined>(undefined)
   const [, setChanges] = useState(0)
-  const [emptied, setEmptied] = useState(0)
+  const [renewals, setRenewals] = useState(0)
+  const renew = () => setRenewals((last) => last + 1)
+  // A leader that does not answer has not moved its log start.
+  const starts = useRef(new Map<number, number>()).current
+  for (const [partition, start] of startsOf(topic)) starts.set(partition, start)
+  const deleted = sum([...starts.values()])
+  // Each key counts in the latest view, also one that is not listed.
+  const basis = criteria.isLatest ? deleted : 0
   useEffect(() => {
     if (topic === undefined) return
     const begun = new Search(topic, criteria, () => setChanges((changes) => changes + 1))
@@ -250,16 +263,19 @@ export function useSearch(topic: Topic | undefined, criteria: Criteria, isLive: 
     if (isLive) begun.follow()
     else begun.more()
     return () => begun.stop()
-  }, [topic?.name, topic?.id, JSON.stringify(criteria), isLive, round, emptied])
+  }, [topic?.name, topic?.id, JSON.stringify(criteria), isLive, round, renewals, basis])
   const progress = search?.progress ?? START
   const records = topic ? stillIn(topic, progress.records) : []
-  const isEmptied = records.length === 0 && progress.records.length > 0
+  const hasLost = isLive ? records.length === 0 : records.length < progress.records.length || progress.error?.isConflict
+  const isGone = progress.records.length > 0 && hasLost
   useEffect(() => {
-    if (isEmptied) setEmptied(emptied + 1)
-  }, [isEmptied])
+    if (isGone) renew()
+  }, [isGone])
   return {
     progress: { ...progress, records },
     scope: search?.scope,
+    state: `${renewals} ${deleted}`,
+    renew,
     more: () => search?.more(),
     stop: () => search?.stop(),
   }

@@ -10,9 +10,9 @@ export const subjectOf = (topic: string, part: 'key' | 'value'): string => `${to
 export const topicOfSubject = (subject: string): string | undefined => /^([\w.-]+)-(?:key|value)$/.exec(subject)?.[1]
 
 /** Loads the names of all subjects. Without a schema registry the list is empty. */
-export function useSubjects({ once = true } = {}): Loaded<string[]> {
+export function useSubjects(): Loaded<string[]> {
   const { hasRegistry } = useAbout()
-  const loaded = useLoad<string[]>(hasRegistry ? 'subjects' : null, { once })
+  const loaded = useLoad<string[]>(hasRegistry ? 'subjects' : null, { once: true })
   return hasRegistry ? loaded : NO_REGISTRY
 }
 

@@ -1,7 +1,7 @@
 // Compares one field of a record with the value in a filter.
 
 import { compareNumbers } from '../../../../base/json/numbers.ts'
-import { isList, isNumber, isObject, type Json, own } from '../../../../base/json/value.ts'
+import { isList, isNumber, isObject, type Json, own, printJson } from '../../../../base/json/value.ts'
 import { VariableDecimal } from '../../../records/kafka-connect.ts'
 import type { Comparison } from './parse.ts'
 import { avroCountOf, compareTimes, timeOf } from './times.ts'
@@ -43,19 +43,21 @@ export function valuesAt(json: Json | undefined, path: Comparison['path'], depth
 export function testOf({ operator, value, isQuoted }: Comparison): (field: Json, isAvro?: boolean) => boolean {
   if (operator === 'contains') {
     const pattern = anyCase(value)
-    return (field) => field !== null && !isObject(field) && pattern.test(String(field))
+    return (field) => field !== null && pattern.test(isObject(field) ? printJson(field) : String(field))
   }
   if (!isQuoted && value === 'null') return (field) => operator === '=' && field === null
   const holds = ORDERS[operator]
   if (isQuoted || !NUMBER.test(value)) {
     const time = timeOf(value)
-    return (field) => {
+    const asText = (field: Json) => {
       if (field === null || isObject(field) || (operator !== '=' && typeof field !== 'string')) return false
       const text = String(field)
       const other = time && timeOf(text)
       if (other && other.hasDate === time.hasDate) return holds(compareTimes(other, time))
       return holds(text < value ? -1 : text > value ? 1 : 0)
     }
+    if (operator === '=' || !NUMBER.test(value)) return asText
+    return (field) => (isNumber(field) ? holds(compareNumbers(field, value)) : asText(field))
   }
   const double = Number(value)
   return (shown, isAvro) => {

@@ -124,6 +124,11 @@ class Parser {
         this.#at - value.length,
         `write the number as ${value.replaceAll(',', '')}, or put a text in quotes`,
       )
+    if (quoted === undefined && sign !== 'contains' && value.includes(','))
+      throw this.#mistakeAt(
+        this.#at - value.length,
+        `compare one value at a time, joined by "${sign === '!=' ? 'and' : 'or'}", or put a text with a comma in quotes`,
+      )
     const operator = sign === '==' || sign === '!=' ? '=' : (sign as Operator)
     const comparison: Comparison = { kind: 'comparison', ...field, operator, value, isQuoted: quoted !== undefined }
     return sign === '!=' ? { kind: 'not', term: comparison } : comparison
