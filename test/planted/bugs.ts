@@ -189,6 +189,20 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     patches: [{ file: 'src/replica/repair/compare.ts', find: 'votes.length > 0', replace: 'votes.length < 0' }],
   },
   {
+    name: 'compacted-logs-are-mixed',
+    breaks: 'a repair brings no deleted key back',
+    tests: ['test/replica/repair/compacted-repairs.test.ts'],
+    patches: [
+      { file: 'src/replica/repair/peer-copies.ts', find: 'if (this.#takesGaps)', replace: 'if (this.#mayHaveGaps)' },
+    ],
+  },
+  {
+    name: 'reference-is-not-confirmed',
+    breaks: 'a repair that outlasts a tombstone brings no deleted key back',
+    tests: ['test/replica/repair/compacted-repairs.test.ts'],
+    patches: [{ file: 'src/log/operations/repair/repair.ts', find: '.run(confirm)', replace: '.run()' }],
+  },
+  {
     name: 'damage-read-as-segment-end',
     breaks: 'a reader gets an error at damage, and is not led on to the next segment',
     simulatorFlags: ['--disk-damage'],

@@ -15,9 +15,11 @@ import { LostEnds } from '../../log/state/damage/lost-ends.ts'
 import { examineLog, type Verdict } from '../../log/state/load/examine.ts'
 import { topicConfig } from '../../log/topic-config.ts'
 import { type BrokerConfig, ConfigError } from '../config/config.ts'
-import { type DamagedLog, logsOfRunningNode, type Print } from './damaged-logs.ts'
+import { answersIn, type DamagedLog, logsOfRunningNode, type Print } from './damaged-logs.ts'
 import { ownDirs } from './data-dirs.ts'
 import { storageDirs } from './format-storage.ts'
+
+const MIXED = 'taken from a replica that has compacted differently; deleted keys and aborted records may return'
 
 export interface AcceptLossOptions {
   readonly config: BrokerConfig
@@ -80,14 +82,15 @@ function examined(log: LogOptions, nodeId: number | null | undefined): DamagedLo
     dir: log.dir,
     isRunning: false,
     ranges: verdict.ranges.filter(({ isKnown, mayBeCompacted }) => isKnown || !mayBeCompacted),
-    unanswered: verdict.unanswered?.filter((id) => id !== nodeId),
+    ...answersIn(verdict.unanswered, nodeId),
     settleEnd: (options) => settleEnd(log, verdict, options),
     giveUp: (ranges) => giveUp(log, ranges, isAlone),
   }
 }
 
 async function settle(logs: readonly DamagedLog[], { execute, force, print }: AcceptLossOptions): Promise<void> {
-  const mayProceed = ({ unanswered, isRunning }: DamagedLog) => unanswered?.length === 0 || (force && !isRunning)
+  const mayProceed = ({ unanswered, isRunning, wouldMix }: DamagedLog) =>
+    unanswered?.length === 0 || (isRunning ? wouldMix : force)
   const plans = logs.map((log) => {
     const accepted = execute && mayProceed(log) ? log.ranges.filter(({ isKnown }) => isKnown) : []
     return { log, accepted, left: log.ranges.filter((range) => !accepted.includes(range)) }
@@ -99,7 +102,11 @@ async function settle(logs: readonly DamagedLog[], { execute, force, print }: Ac
   const open = plans.filter(({ left }) => left.length > 0)
   for (const { log, left } of open)
     for (const { start, end, file, isKnown } of left) {
-      const state = isKnown ? 'would be lost' : 'are damaged, and the node has not tried to repair them'
+      const state = isKnown
+        ? log.wouldMix
+          ? `would be ${MIXED}`
+          : 'would be lost'
+        : 'are damaged, and the node has not tried to repair them'
       print(`${basename(log.dir)}: offsets ${start} to ${end - 1} ${state} (${file})`)
     }
   if (open.length === 0) return
@@ -118,7 +125,10 @@ function noDamage(logs: readonly DamagedLog[], hasLostEnds: boolean): string {
 async function giveUpAll(plans: readonly { log: DamagedLog; accepted: Offsets[] }[], print: Print): Promise<void> {
   const run = async ({ log, accepted }: (typeof plans)[number]): Promise<void> => {
     await log.giveUp(accepted)
-    for (const { start, end } of accepted) print(`${basename(log.dir)}: offsets ${start} to ${end - 1} are given up`)
+    for (const { start, end } of accepted)
+      print(
+        `${basename(log.dir)}: offsets ${start} to ${end - 1} are ${log.wouldMix && log.isRunning ? MIXED : 'given up'}`,
+      )
   }
   const stopped = plans.filter(({ log }) => !log.isRunning)
   for (const plan of stopped) await run(plan)
@@ -130,12 +140,16 @@ async function giveUpAll(plans: readonly { log: DamagedLog; accepted: Offsets[] 
 function nextStep(logs: readonly DamagedLog[], mayProceed: (log: DamagedLog) => unknown): string {
   if (logs.some(({ ranges }) => ranges.some(({ isKnown }) => !isKnown)))
     return 'First start the node and run odradek scrub, which repairs what other replicas have.'
+  if (logs.some((log) => log.wouldMix && !mayProceed(log)))
+    return 'Another replica has these records. Start this node, run odradek scrub, and repeat the command while the node runs.'
   const waits = logs
     .filter((log) => !mayProceed(log))
     .map(
       ({ dir, unanswered: ids }) =>
         `${ids ? `broker ${ids.join(', ')} has not answered` : 'no replica was asked'} for ${basename(dir)}`,
     )
+  if (waits.length === 0 && logs.some(({ wouldMix }) => wouldMix))
+    return 'If no replica with the whole log can be started, repeat the command with --execute.'
   if (waits.length === 0) return 'If no other replica has these records, repeat the command with --execute.'
   const how = logs.some(({ isRunning }) => isRunning) ? 'stop this node and add --force' : 'add --force'
   return `A replica may still have these records: ${waits.join('; ')}. Start this node and the other replicas, and run odradek scrub. If they are gone for good, ${how}.`

@@ -19,9 +19,17 @@ export interface DamagedLog {
   readonly ranges: readonly (Offsets & { readonly file: string; readonly isKnown: boolean })[]
   /** The other replicas that may still have the known ranges. Undefined if the node has asked none. */
   readonly unanswered: readonly number[] | undefined
+  /** True if those replicas have answered, but their records could bring deleted keys back. */
+  readonly wouldMix: boolean
   settleEnd?(options: { execute: boolean; print: Print }): boolean
   giveUp(ranges: readonly Offsets[]): Promise<void>
 }
+
+/** Interprets the file that `LogDamage.noteUnanswered` writes. */
+export const answersIn = (listed: readonly number[] | undefined, nodeId: number | null | undefined) => ({
+  unanswered: listed?.filter((id) => id !== nodeId),
+  wouldMix: listed !== undefined && listed.length > 1 && listed.at(-1) === nodeId,
+})
 
 const LOOK_EVERY_MS = 25
 /** The node looks for the request every 5 seconds, and then writes the damaged segments anew. */
@@ -61,7 +69,7 @@ export function logsOfRunningNode(
           `The node has not given up the records of ${name}. See its log, or stop it and repeat the command.`,
         )
     }
-    const unanswered = peekSideFile(disk, dir, SIDE_FILES.unanswered)?.filter((id) => id !== nodeId)
-    return { dir, isRunning: true, ranges: damage(), unanswered, giveUp }
+    const answers = answersIn(peekSideFile(disk, dir, SIDE_FILES.unanswered), nodeId)
+    return { dir, isRunning: true, ranges: damage(), ...answers, giveUp }
   })
 }

@@ -1,46 +1,39 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { NO_LEADER_EPOCH } from '../../../protocol/records/batch.ts'
 import { endOfLastGap } from '../../log/operations/repair/last-gap.ts'
-import { type CopySource, isFiller, type Piece, pieceOf } from '../../log/state/damage/copies.ts'
+import { type CopySource, isFiller, type Piece, pieceOf, type Reference } from '../../log/state/damage/copies.ts'
 import type { DamagedRange } from '../../log/state/damage/log-damage.ts'
+import { hasGaps } from '../../log/state/purge.ts'
 import { isCompacted } from '../../log/topic-config.ts'
 import type { Partition } from '../partition.ts'
 import type { PeerCopy, PeerReader } from './peer-reader.ts'
 import { batchesBelow, firstSkipped } from './shared-gaps.ts'
-
-/**
- * A compacted log is made equal to a reference. A supplier gives only the damaged offsets, and so does an outdated
- * replica, which may have missed a tombstone or marker.
- */
-type Role = 'reference' | 'supplier' | 'outdated'
 
 interface Offer {
   readonly piece: Piece
   readonly brokerId: number
 }
 
-/** Finds copies of a partition's damaged offsets on the other replicas, for one attempt at a repair. */
+/** Finds copies of a partition's damaged offsets on the other replicas, for one attempt at a repair (ADR 23 and 45). */
 export class PeerCopies implements CopySource {
   /** The brokers that have supplied a copy. */
   readonly suppliers = new Set<number>()
-  /** The suppliers that may have missed a tombstone or marker. */
-  readonly outdated = new Set<number>()
-  /** True if only an outdated replica has records in a gap that is in doubt. */
-  hasPassedOver = false
+  /** The brokers whose records were passed over, because they could bring deleted keys back. */
+  readonly passedOver = new Set<number>()
+  reference: Reference | undefined
   /** The live brokers that have not answered. They are not asked again in this attempt. */
   readonly silent = new Set<number>()
   /** The brokers that were live at each read. One that comes back in between has not heard all questions. */
   readonly #alwaysLive: Set<number>
   readonly #partition: Partition
   readonly #peers: PeerReader
-  readonly #damaged: Set<number>
-  readonly #rolesOutsideIsr = new Map<number, Role>()
-  #lastGapEnd: Promise<number | undefined> | undefined
-  #reference: number | undefined
+  readonly #lacking: Map<number, number>
+  /** True while a piece may have gaps of compaction. */
+  #takesGaps = false
 
-  /** @param damaged the reference that an earlier attempt has given up, if any; this attempt may add it */
-  constructor(partition: Partition, peers: PeerReader, damaged = new Set<number>()) {
-    this.#damaged = damaged
+  /** @param lacking an offset that a former reference has lacked, by broker; this attempt updates it */
+  constructor(partition: Partition, peers: PeerReader, lacking = new Map<number, number>()) {
+    this.#lacking = lacking
     this.#partition = partition
     this.#peers = peers
     this.#alwaysLive = new Set(peers.of(partition))
@@ -56,23 +49,60 @@ export class PeerCopies implements CopySource {
     return isCompacted(config) || compactedTo !== undefined
   }
 
-  /** Returns whether some replica has a part of the range. A gap counts if the copy of a reference was given up halfway. */
-  async hasPartOf({ start, end, mayBeCompacted }: DamagedRange): Promise<boolean> {
+  /** Returns the ranges that this source can repair without mixing two compacted logs, and chooses the reference. */
+  async plan(ranges: readonly DamagedRange[]): Promise<DamagedRange[]> {
+    const { log } = this.#partition
+    const held: DamagedRange[] = []
+    const gapless: DamagedRange[] = []
+    let end = 0
+    for (const range of ranges) {
+      const isGapless = await this.#hasPartOf(range, false)
+      if (!isGapless && !(this.#mayHaveGaps && (await this.#hasPartOf(range, true)))) continue
+      held.push(range)
+      if (isGapless) gapless.push(range)
+      else end = range.end
+    }
+    this.#takesGaps = false
+    if (held.length === 0 || !this.#mayHaveGaps) return held
+    const ownEnd = await endOfLastGap(log)
+    end = Math.max(end, ownEnd ?? 0)
+    if (end <= log.logStartOffset) return held
+    const holders = [...this.suppliers]
+    this.suppliers.clear()
+    for (const brokerId of this.#peers.of(this.#partition)) {
+      if (!(await this.#qualifies(brokerId, end))) continue
+      this.suppliers.add(brokerId)
+      this.reference = this.#referenceTo(brokerId, end)
+      return held
+    }
+    for (const brokerId of holders) this.passedOver.add(brokerId)
+    return ownEnd === undefined ? gapless : []
+  }
+
+  /** Takes the damaged offsets from wherever they are, which only an operator may allow. */
+  mix(): void {
+    this.#takesGaps = true
+    this.reference = { end: 0, read: async () => undefined, confirm: async () => {} }
+  }
+
+  /** A gap counts as a part if the copy of a reference was given up halfway. */
+  async #hasPartOf({ start, end, mayBeCompacted }: DamagedRange, takesGaps: boolean): Promise<boolean> {
+    this.#takesGaps = takesGaps
     for (let offset = start; offset < end;) {
       const { isMissing, batches, next } = await this.read(offset, end)
-      if (mayBeCompacted && this.#damaged.size === 0 ? batches.length > 0 : !isMissing) return true
+      if (mayBeCompacted && this.#lacking.size === 0 ? batches.length > 0 : !isMissing) return true
       offset = next
     }
     return false
   }
 
   async read(offset: number, end: number): Promise<Piece> {
+    const copied = this.reference && offset < this.reference.end && (await this.reference.read(offset, end))
+    if (copied) return copied
     const partition = this.#partition
-    const live = this.#peers.of(partition)
-    const preferred = live.filter((id) => partition.isr.includes(id) && !this.#damaged.has(id))
-    const asked = new Set([...this.suppliers, ...preferred, ...live])
+    const asked = new Set([...this.suppliers, ...this.#peers.of(partition)])
     for (const id of this.#alwaysLive) if (!asked.has(id)) this.#alwaysLive.delete(id)
-    let lastResort: Offer | undefined
+    let isWithheld = false
     const withoutRecords: Offer[] = []
     let next = end
     for (const brokerId of asked) {
@@ -80,14 +110,13 @@ export class PeerCopies implements CopySource {
       if (resumesAt > offset) next = Math.min(next, resumesAt)
       if (piece === undefined) continue
       const trusted = this.#trustedPart(piece, offset)
-      if (trusted === undefined) withoutRecords.push({ piece, brokerId })
-      else if ((await this.#roleOf(brokerId)) !== 'outdated') return this.#take(trusted, brokerId)
-      else lastResort ??= { piece: trusted, brokerId }
+      if (trusted !== undefined) return this.#take(trusted, brokerId)
+      if (this.#mayHaveGaps && !piece.batches.some(isFiller)) isWithheld = true
+      else withoutRecords.push({ piece, brokerId })
     }
-    if (lastResort !== undefined) return this.#takeOutdated(lastResort, offset, next)
     // A gap or a filler may hide records that an absent replica still has.
     const haveAllAnswered = this.silent.size === 0 && asked.size >= partition.replicas.length - 1
-    if (withoutRecords.length === 0 || !haveAllAnswered) return { batches: [], next, isMissing: true }
+    if (withoutRecords.length === 0 || isWithheld || !haveAllAnswered) return { batches: [], next, isMissing: true }
     const pieces = withoutRecords.map(({ piece }) => piece)
     const { piece, brokerId } = withoutRecords.sort((a, b) => firstRecordOf(a.piece) - firstRecordOf(b.piece))[0]!
     const agreedEnd = Math.min(...pieces.flatMap((other) => [other.next, firstSkipped(piece.batches, other.batches)]))
@@ -101,13 +130,17 @@ export class PeerCopies implements CopySource {
     return this.#mayHaveGaps && !isr.includes(brokerId) && (isr.length === 0 || isr.some((id) => this.silent.has(id)))
   }
 
-  async #ask(brokerId: number, offset: number, end: number): Promise<{ piece: Piece | undefined; resumesAt: number }> {
+  async #copyOn(brokerId: number, offset: number): Promise<PeerCopy | undefined> {
     const copy = this.silent.has(brokerId) ? undefined : await this.#peers.read(brokerId, this.#partition, offset)
     if (copy !== undefined && !this.#mustWaitForIsr(brokerId))
-      return { ...copy, piece: pieceOf(this.#partition.log, this.#ofOwnEpochs(brokerId, copy.batches), offset, end) }
+      return { ...copy, batches: this.#ofOwnEpochs(brokerId, copy.batches) }
     this.silent.add(brokerId)
-    if (brokerId === this.#reference) throw stoppedAnswering(brokerId)
-    return { piece: undefined, resumesAt: -1 }
+    return undefined
+  }
+
+  async #ask(brokerId: number, offset: number, end: number): Promise<{ piece: Piece | undefined; resumesAt: number }> {
+    const { batches, resumesAt } = (await this.#copyOn(brokerId, offset)) ?? { batches: [], resumesAt: -1 }
+    return { piece: pieceOf(this.#partition.log, batches, offset, end), resumesAt }
   }
 
   /** A replica outside the ISR may have led in an epoch whose records were never committed. */
@@ -124,64 +157,64 @@ export class PeerCopies implements CopySource {
   /** Returns the part of a piece that no other replica can have in a more complete form. */
   #trustedPart(piece: Piece, offset: number): Piece | undefined {
     if (piece.batches.some(isFiller)) return undefined
-    if (this.#mayHaveGaps) return piece
-    const gap = piece.batches.findIndex((batch, i) => batch.baseOffset > (piece.batches[i - 1]?.nextOffset ?? offset))
+    if (this.#takesGaps) return piece
+    const gap = piece.batches.findIndex((batch, i) => {
+      const from = piece.batches[i - 1]?.nextOffset ?? offset
+      return this.#mayHaveGaps ? hasGaps([batch], from) : batch.baseOffset > from
+    })
     const batches = gap < 0 ? piece.batches : piece.batches.slice(0, gap)
     return batches.length === 0 ? undefined : { batches, next: batches.at(-1)!.nextOffset }
   }
 
-  async #roleOf(brokerId: number): Promise<Role> {
-    if (!this.#mayHaveGaps) return 'supplier'
-    if (this.#partition.isr.includes(brokerId)) return 'reference'
-    const role = this.#rolesOutsideIsr.get(brokerId) ?? (await this.#probe(brokerId))
-    this.#rolesOutsideIsr.set(brokerId, role)
-    return role
-  }
-
-  /** Finds out whether a replica has got every tombstone and marker that this log may have removed (ADR 14). */
-  async #probe(brokerId: number): Promise<Role> {
-    const { log } = this.#partition
-    this.#lastGapEnd ??= endOfLastGap(log)
-    const end = await this.#lastGapEnd
-    if (end === undefined) return 'supplier'
-    const copy = await this.#peers.read(brokerId, this.#partition, end - 1)
-    if (copy === undefined) throw stoppedAnswering(brokerId)
-    const [batch] = this.#ofOwnEpochs(brokerId, copy.batches)
-    if (batch === undefined) return copy.resumesAt >= end ? 'supplier' : 'outdated'
-    return pieceOf(log, [batch], batch.baseOffset, batch.nextOffset) ? 'reference' : 'outdated'
-  }
-
-  /** An outdated replica has records in nearly every gap of compaction, so they prove no loss. */
-  async #takeOutdated({ piece, brokerId }: Offer, offset: number, next: number): Promise<Piece> {
-    if (piece.batches.length === 0 || !this.#partition.log.damage.at(offset)?.mayBeCompacted)
-      return this.#take(piece, brokerId)
-    this.hasPassedOver = true
-    return { batches: [], next: Math.min(next, piece.next), isMissing: true }
-  }
-
-  async #take(piece: Piece, brokerId: number): Promise<Piece> {
+  #take(piece: Piece, brokerId: number): Piece {
     this.suppliers.add(brokerId)
-    const role = await this.#roleOf(brokerId)
-    if (role === 'outdated') this.outdated.add(brokerId)
-    if (role === 'reference') this.#reference ??= brokerId
     return piece
   }
 
-  get readReference(): CopySource['readReference'] {
-    const brokerId = this.#reference
-    return brokerId === undefined ? undefined : (offset, end) => this.#readIntact(brokerId, offset, end)
+  /** Returns whether a replica reaches `end` in this log's history, and has got what it lacked in an earlier attempt. */
+  async #qualifies(brokerId: number, end: number): Promise<boolean> {
+    const { log } = this.#partition
+    const lacked = this.#lacking.get(brokerId) ?? -1
+    for (const offset of log.logStartOffset <= lacked && lacked < end ? [lacked, end - 1] : [end - 1]) {
+      const copy = await this.#copyOn(brokerId, offset)
+      if (copy === undefined) return false
+      if (copy.resumesAt > offset) this.#lacking.set(brokerId, offset)
+      const [batch] = copy.batches
+      const from = offset === lacked ? offset : Math.min(offset, batch?.baseOffset ?? offset)
+      if (batch === undefined || !pieceOf(log, [batch], from, batch.nextOffset)) return false
+    }
+    return true
   }
 
-  async #readIntact(brokerId: number, offset: number, end: number): Promise<Piece | undefined> {
-    const { piece, resumesAt } = await this.#ask(brokerId, offset, end)
-    if (resumesAt <= offset || this.#damaged.size > 0) return piece
-    // A mix of two compacted logs can have a value without its tombstone, so the repair tries one other reference.
-    this.#damaged.add(brokerId)
-    throw new ProtocolError(ErrorCode.OPERATION_NOT_ATTEMPTED, `broker ${brokerId} lacks a part of the log too`)
+  #referenceTo(brokerId: number, limit: number): Reference {
+    const pieces: { offset: number; next: number; sum: number }[] = []
+    const read = async (offset: number, end: number): Promise<Piece> => {
+      const { piece } = await this.#ask(brokerId, offset, end)
+      if (piece !== undefined) return piece
+      if (this.silent.has(brokerId))
+        throw new ProtocolError(ErrorCode.REPLICA_NOT_AVAILABLE, `broker ${brokerId} has stopped answering`)
+      this.#lacking.set(brokerId, offset)
+      throw new ProtocolError(ErrorCode.OPERATION_NOT_ATTEMPTED, `broker ${brokerId} lacks a part of the log too`)
+    }
+    return {
+      end: limit,
+      read: async (offset, end) => {
+        const piece = await read(offset, Math.min(end, limit))
+        if (piece.batches.some(isFiller)) return undefined
+        pieces.push({ offset, next: piece.next, sum: sumOf(piece) })
+        return piece
+      },
+      // After a value was copied, the replica may have removed it, and then its tombstone before that was copied.
+      confirm: async () => {
+        for (const { offset, next, sum } of pieces.slice(0, -1))
+          if (sumOf(await read(offset, next)) !== sum)
+            throw new ProtocolError(ErrorCode.OPERATION_NOT_ATTEMPTED, `broker ${brokerId} has compacted its log`)
+      },
+    }
   }
 }
 
-const stoppedAnswering = (brokerId: number): ProtocolError =>
-  new ProtocolError(ErrorCode.REPLICA_NOT_AVAILABLE, `broker ${brokerId} has stopped answering`)
+const sumOf = ({ batches }: Piece): number =>
+  batches.reduce((sum, { crc, baseOffset }) => Math.imul(sum ^ crc, 0x01000193) ^ baseOffset, batches.length)
 
 const firstRecordOf = ({ batches, next }: Piece): number => batches.find((one) => !isFiller(one))?.baseOffset ?? next

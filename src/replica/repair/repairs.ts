@@ -43,7 +43,8 @@ interface Job {
   problem?: string
   /** The ranges for which this broker has given up the leadership. Once is enough: the successor may be damaged too. */
   readonly handedOver: Set<number>
-  readonly damagedPeers: Set<number>
+  /** An offset that a former reference has lacked, by broker. */
+  readonly lacking: Map<number, number>
   /** Reads that wait for the end of the next attempt. */
   readonly readers: (() => void)[]
 }
@@ -72,7 +73,7 @@ export class Repairs {
   add(partition: Partition): void {
     if (this.#isClosed) return
     const known = this.#jobs.get(partition)
-    const job = known ?? { pause: undefined, pauseMs: 0, handedOver: new Set(), damagedPeers: new Set(), readers: [] }
+    const job = known ?? { pause: undefined, pauseMs: 0, handedOver: new Set(), lacking: new Map(), readers: [] }
     this.#jobs.set(partition, job)
     job.pauseMs = 0
     partition.log.damage.obstacle = undefined
@@ -165,12 +166,12 @@ export class Repairs {
     const lost = this.#lostStartOf(log)
     if (peers && lost && !lost.mayBeCompacted)
       beginAt(log, await firstOffsetElsewhere(peers, partition, lost), this.#options.logger)
-    const copies = peers && new PeerCopies(partition, peers, job.damagedPeers)
+    const copies = peers && new PeerCopies(partition, peers, job.lacking)
     if (log.damage.obstacle === undefined) this.#noteUnanswered(partition, [])
-    const ranges: DamagedRange[] = []
     const asked = log.damage.ranges
-    for (const range of asked)
-      if (!(await lacksOnlyOldest(log, range)) && (await copies?.hasPartOf(range))) ranges.push(range)
+    const wanted: DamagedRange[] = []
+    for (const range of asked) if (!(await lacksOnlyOldest(log, range))) wanted.push(range)
+    const ranges = (await copies?.plan(wanted)) ?? []
     if (this.#isClosed || log.isClosed) return
     if (copies === undefined || ranges.length === 0) {
       // With a damaged list of leader epochs, intact copies look like those of a replica that has diverged.
@@ -181,20 +182,15 @@ export class Repairs {
       return
     }
     this.#maybeHandOver(partition, job, ranges, copies)
-    // A move to another log directory has copied segments that the repair of a compacted log replaces.
-    const repaired = await log.repair
-      .run(copies, ranges)
-      .finally(() => copies.readReference && partition.future?.truncated(0))
-    this.#noteRepairs(partition, repaired, [...copies.suppliers])
-    this.#warnOfOutdated(log, repaired, copies)
+    await this.#repair(partition, copies, ranges)
   }
 
-  #warnOfOutdated({ dir }: Log, repaired: readonly DamagedRange[], { outdated }: PeerCopies): void {
-    if (repaired.length === 0 || outdated.size === 0) return
-    this.#options.logger.warn(
-      'only a replica that is far behind had these offsets of a compacted log; keys that were deleted since may be back',
-      { dir, offsets: offsetsOf(repaired), from: [...outdated].join() },
-    )
+  async #repair(partition: Partition, copies: PeerCopies, ranges: readonly DamagedRange[]): Promise<void> {
+    // A move to another log directory has copied segments that the repair of a compacted log replaces.
+    const repaired = await partition.log.repair
+      .run(copies, ranges)
+      .finally(() => copies.reference && partition.future?.truncated(0))
+    this.#noteRepairs(partition, repaired, [...copies.suppliers])
   }
 
   /** Checks the leader epochs after each damaged range. Returns false if they have changed, or the repair is over. */
@@ -236,11 +232,14 @@ export class Repairs {
   async #withoutCopy(partition: Partition, job: Job, copies: PeerCopies | undefined): Promise<void> {
     const { log, leader, replicas } = partition
     if (log.isClosed) return
+    // A replica that is far behind has records in nearly every gap of compaction, so they prove no loss.
+    if (copies?.passedOver.size && (job.lacking.size > 0 || !log.damage.ranges.every(isDoubtful)))
+      return this.#withoutReference(partition, job, copies)
     const answered = copies?.answered ?? []
     const absent = replicas.length - 1 - answered.length
     // Gaps are usual in a compacted log, which cannot wait for every replica.
     const isUsual = isCompacted(log.config) || log.compactedTo !== undefined
-    const isConfirmed = answered.length > 0 && !copies?.hasPassedOver
+    const isConfirmed = answered.length > 0 && !copies?.passedOver.size
     if (leader !== NO_LEADER && (absent === 0 || (isUsual && !copies?.silent.size))) this.#acceptGaps(log, isConfirmed)
     if (log.damage.ranges.every(({ mayBeCompacted }) => mayBeCompacted && (isUsual || absent === 0))) return
     this.#noteUnanswered(partition, answered)
@@ -257,6 +256,26 @@ export class Repairs {
     const lost = offsetsOf(log.damage.ranges)
     const message = `${basename(log.dir)} has lost the records at ${/[-,]/.test(lost) ? 'offsets' : 'offset'} ${lost}, and readers stop there. To accept the loss, run: ${command}`
     this.#options.logger.error(message, {}, 'damage')
+  }
+
+  async #withoutReference(partition: Partition, job: Job, copies: PeerCopies): Promise<void> {
+    const { log, replicas } = partition
+    const accepted = new AcceptedLoss(this.#options.disk, log.dir)
+    if (accepted.exists) {
+      const { ranges } = accepted
+      copies.mix()
+      await this.#repair(
+        partition,
+        copies,
+        log.damage.ranges.filter((range) => isAmong(range, ranges)),
+      )
+      return accepted.remove()
+    }
+    const others = this.#options.peers!.othersOf(partition)
+    log.damage.noteUnanswered([...copies.passedOver, ...replicas.filter((id) => !others.includes(id))])
+    const command = acceptLossCommand(dirname(log.dir), log)
+    const reason = `no replica that answers has the whole compacted log; to take the records from broker ${[...copies.passedOver].join(', ')} although deleted keys may return, run "${command}"`
+    this.#report(partition, job, reason)
   }
 
   async #giveUp(partition: Partition, accepted: AcceptedLoss): Promise<void> {

@@ -70,6 +70,34 @@ t.test('the advice for a segment that all replicas lack works', async (t) => {
   t.match(read, [{ value: 'a' }, { value: 'c' }])
 })
 
+t.test('the advice for compacted logs that each lack another segment works, and loses no record', async (t) => {
+  const config = { 'internal.segment.bytes': '100', 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': '0' }
+  const dataDir = join(home, 'compacted')
+  const options = { dataDir, profile: 'production', topics: { prices: { partitions: 1, config } } } as const
+  const segment = (id: number, offset: number) =>
+    join(dataDir, `node-${id}`, 'prices-0', `${String(offset).padStart(20, '0')}.log`)
+  {
+    await using first = await startCluster({ ...options, config: { 'log.cleaner.backoff.ms': '50' } })
+    for (const key of 'abcdkkyz') await first.produce('prices', [{ key, value: key }])
+    await until(() => [1, 2, 3].every((id) => !statSync(segment(id, 4), { throwIfNoEntry: false })?.size))
+  }
+  for (const id of [1, 2, 3]) truncateSync(segment(id, id - 1), 30)
+  await using cluster = await startCluster(options)
+  const scrub = () => run(['scrub', '-b', cluster.bootstrapServers])
+  const { stdout } = await until(async () => {
+    const result = await scrub()
+    return result.stdout.match(/deleted keys may return/g)?.length === 3 && result
+  })
+  const args = wordsOf(/"odradek (storage .*?)"/.exec(stdout)![1]!)
+  t.match(await runCommand(args.slice(0, -1)), {
+    code: 0,
+    stdout: /deleted keys and aborted records may return.*--execute/s,
+  })
+  t.match(await runCommand(args), { code: 0 })
+  await until(async () => (await scrub()).code === 0)
+  t.equal((await cluster.messages('prices')).map(({ key }) => key).join(''), 'abcdkyz')
+})
+
 t.test('the advice for a new, empty log directory works', async (t) => {
   const { dataDir, ...options } = await filled('new dir', startBroker)
   const config = { 'log.dirs': `${dataDir},${dataDir}-2` }

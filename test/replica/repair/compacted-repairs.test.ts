@@ -1,10 +1,10 @@
-import t, { type Test } from 'tap'
+import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { batches } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
-import { silentLogger } from '../../../src/base/logger.ts'
+import { AcceptedLoss } from '../../../src/log/state/damage/accepted-loss.ts'
 import { RESOURCE } from '../../../src/metadata/image.ts'
 import { type Cluster, clusterWithTopic } from '../cluster.ts'
 
@@ -53,7 +53,7 @@ t.test('damage that the cleaner meets is repaired, and a tombstone that only it 
   t.same([keysOn(3), log.damage.repaired, log.damage.ranges], ['a,b,c', 1, []])
 })
 
-t.test('a follower that must copy a compacted log anew first supplies what only it has intact', async (t) => {
+t.test('a follower that must copy a compacted log anew keeps what only it has until that is taken', async (t) => {
   const { c, write, keysOn } = await compacted()
   c.setConfig(RESOURCE.TOPIC, 't', 'internal.segment.bytes', '100')
   for (const key of ['only', 'x', 'gone']) await write(key, Buffer.of(1))
@@ -69,7 +69,11 @@ t.test('a follower that must copy a compacted log anew first supplies what only 
       .write(30, [Buffer.of(9)])
   await c.start(3)
   await c.run(10_000)
-  t.same([keysOn(3), c.node(1).partition().log.damage.ranges], ['a,b,only,x', []])
+  t.equal(keysOn(3), 'gone,only,x')
+  const { log } = c.node(1).partition()
+  new AcceptedLoss(c.node(1).disk, log.dir).write(log.damage.ranges)
+  await c.run(20_000)
+  t.same([keysOn(3), log.damage.ranges], ['a,b,only,x', []])
 })
 
 t.test('a copy anew is no loss, even if a restart has cost the leader its high watermark', async (t) => {
@@ -93,7 +97,7 @@ t.test('a copy anew is no loss, even if a restart has cost the leader its high w
 
 t.test('the repair of a compacted log makes a move to another directory copy from the start', async (t) => {
   const { c, write, keysOn } = await compacted()
-  for (const key of 'abc') await write(key, Buffer.of(1), [1, 2, 3])
+  for (const key of 'abbc') await write(key, Buffer.of(1), [1, 2, 3])
   const node = c.node(1)
   const restarts: number[] = []
   const future = { truncated: (offset: number) => void restarts.push(offset) }
@@ -134,11 +138,6 @@ async function deletedOnLeader(segmentBytes?: string) {
   return { c, write, keysOn, stateOn }
 }
 
-function watchDoubts(t: Test) {
-  const calls = t.capture(silentLogger, 'warn')
-  return () => calls().flatMap(({ args: [message, fields] }) => (/may be back/.test(message) ? fields : []))
-}
-
 t.test('a repair from a replica that has yet to join the ISR brings no deleted key back', async (t) => {
   const { c, keysOn, stateOn } = await deletedOnLeader()
   t.same([keysOn(1), keysOn(3)], ['a,b,w,x,y,z', 'a,b,gone,gone,w,x,y,z'])
@@ -169,10 +168,8 @@ t.test('a replica that has the tombstone is preferred to one that has missed it'
   c.change({ isr: [1] })
   c.pause(2)
   await c.start(2)
-  const doubts = watchDoubts(t)
   await damage(c, 1, 2)
   await c.run(10_000)
-  t.same(doubts(), [])
   t.same(
     [
       stateOn(1),
@@ -185,18 +182,68 @@ t.test('a replica that has the tombstone is preferred to one that has missed it'
   )
 })
 
-t.test('a replica that has missed a tombstone supplies only the damaged offsets, with a warning', async (t) => {
+t.test('a replica that has missed a tombstone supplies nothing until an operator accepts that', async (t) => {
   const { c, stateOn } = await deletedOnLeader()
   await c.node(3).stop()
   c.fence(3)
   c.change({ isr: [1] })
   c.pause(2)
   await c.start(2)
-  const doubts = watchDoubts(t)
   await damage(c, 1, 3)
   await c.run(10_000)
-  t.same([stateOn(1), c.node(1).partition().log.damage.ranges], ['w,x,y,z,a,b', []])
-  t.same(doubts(), [{ dir: '/data/t-0', offsets: '3', from: '2' }])
+  const { log } = c.node(1).partition()
+  t.match(log.damage, {
+    ranges: [{ start: 3 }],
+    obstacle: /from broker 2 although deleted keys may return.*accept-loss/,
+  })
+  new AcceptedLoss(c.node(1).disk, log.dir).write(log.damage.ranges)
+  await c.run(10_000)
+  t.same([stateOn(1), log.damage.ranges], ['w,x,y,z,a,b', []])
+})
+
+t.test('a log whose cleaner lags takes no gap in place of a tombstone from a replica outside the ISR', async (t) => {
+  const { c, write, stateOn } = await compacted()
+  for (const key of ['w', 'gone', 'x']) await write(key, Buffer.of(1))
+  await write('gone', null)
+  for (const key of 'ab') await write(key, Buffer.of(1), [2, 3])
+  c.controllerResponds = false
+  c.change({ isr: [1] })
+  await damage(c, 1, 3)
+  await c.run(5000)
+  t.same([stateOn(1), c.node(1).partition().log.damage.ranges], ['w,x,a,b', []])
+})
+
+t.test('logs that were never compacted repair each other range by range', async (t) => {
+  const { c, write, keysOn } = await compacted()
+  for (const key of 'abcd') await write(key, Buffer.of(1))
+  c.controllerResponds = false
+  await Promise.all([1, 2, 3].flatMap((id) => [0, 1, 2].filter((at) => at !== id - 1).map((at) => damage(c, id, at))))
+  await c.run(10_000)
+  t.same([1, 2, 3].map(keysOn), Array(3).fill('a,b,c,d'))
+})
+
+t.test('a repair that outlasts a tombstone on the other replica brings no deleted key back', async (t) => {
+  const { c, write, stateOn } = await compacted()
+  c.setConfig(RESOURCE.TOPIC, 't', 'internal.segment.bytes', '100')
+  for (const key of ['gone', 'w', 'x']) await write(key, Buffer.of(1))
+  await write('gone', null)
+  for (const key of 'ab') await write(key, Buffer.of(1), [1])
+  c.controllerResponds = false
+  const { repair } = c.node(1).partition().log
+  const run = repair.run.bind(repair)
+  const stall = Promise.withResolvers<void>()
+  repair.run = (source, ranges) => {
+    const reference = source.reference!
+    const { read } = reference
+    reference.read = (offset, end) => (offset < 2 ? read(offset, end) : stall.promise.then(() => read(offset, end)))
+    return run(source, ranges)
+  }
+  await damage(c, 1, 4)
+  await c.run(1000)
+  for (const key of 'cd') await write(key, Buffer.of(1), [2, 3])
+  stall.resolve()
+  await c.run(10_000)
+  t.same([stateOn(1), c.node(1).partition().log.damage.ranges], ['w,x,a,b,c,d', []])
 })
 
 /** Restarts the leader without its list of gaps, so that the gap which the tombstone has left is in doubt. */
@@ -261,7 +308,7 @@ t.test('a log that was never compacted takes its lost records from a replica tha
   t.equal(keysOn(1), 'a,b,c,d,f')
 })
 
-t.test('nor does it take over the gaps of a replica outside the ISR', async (t) => {
+t.test('nor does it take over gaps that lie outside its damage', async (t) => {
   const { c, write, keysOn } = await compacted()
   for (const key of 'akkb') await write(key, Buffer.of(1), [2, 3])
   c.controllerResponds = false
@@ -288,22 +335,34 @@ t.test(
   },
 )
 
-for (const [purgedOn, damagedOffset] of [
-  [1, 4],
-  [2, 2],
-] as const)
-  t.test(
-    `a repair prefers a whole replica to a damaged one, if broker ${purgedOn} has removed a tombstone`,
-    async (t) => {
-      const { c, write, stateOn } = await compacted()
-      for (const key of ['w', 'x', 'y', 'gone']) await write(key, Buffer.of(1))
-      await write('gone', null)
-      for (const key of 'ab') await write(key, Buffer.of(1), [purgedOn])
-      c.controllerResponds = false
-      c.pause(2)
-      await damage(c, 2, damagedOffset)
-      await damage(c, 1, 0)
-      await c.run(5000)
-      t.same([stateOn(1), c.node(1).partition().log.damage.lastRepairs[0]?.from], ['w,x,y,a,b', [3]])
-    },
-  )
+t.test('a compacted log is copied from a whole replica, and not from a damaged one', async (t) => {
+  const { c, write, stateOn } = await compacted()
+  for (const key of ['w', 'x', 'y', 'gone']) await write(key, Buffer.of(1))
+  await write('gone', null)
+  for (const key of 'ab') await write(key, Buffer.of(1), [1])
+  c.controllerResponds = false
+  c.pause(2)
+  c.node(2).partition().log.repair.run = () => new Promise(() => {})
+  await damage(c, 2, 4)
+  await damage(c, 1, 0)
+  await c.run(5000)
+  t.same([stateOn(1), c.node(1).partition().log.damage.lastRepairs[0]?.from], ['w,x,y,a,b', [3]])
+})
+
+t.test(
+  'if each compacted log is damaged elsewhere, all keep their damage until an operator accepts a mix',
+  async (t) => {
+    const { c, write, stateOn } = await compacted()
+    for (const key of ['w', 'x', 'y', 'z', 'gone']) await write(key, Buffer.of(1))
+    await write('gone', null)
+    for (const key of 'ab') await write(key, Buffer.of(1), [1, 2, 3])
+    c.controllerResponds = false
+    await Promise.all([1, 2, 3].map((id) => damage(c, id, id - 1)))
+    await c.run(10_000)
+    const logs = [1, 2, 3].map((id) => c.node(id).partition().log)
+    for (const { damage } of logs) t.match(damage.obstacle, /deleted keys may return/)
+    new AcceptedLoss(c.node(1).disk, logs[0]!.dir).write(logs[0]!.damage.ranges)
+    await c.run(20_000)
+    t.same([1, 2, 3].map(stateOn), Array(3).fill('w,x,y,z,a,b'))
+  },
+)

@@ -1,5 +1,4 @@
 import t from 'tap'
-import { ErrorCode } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { filler } from '../../../src/log/state/damage/copies.ts'
 import type { Partition } from '../../../src/replica/partition.ts'
@@ -74,28 +73,4 @@ t.test('a replica that has missed one question of an attempt does not count as h
     await copies.read(0, 3)
     t.strictSame(copies.answered, [1], absence)
   }
-})
-
-t.test('after a reference has proved damaged, a gap in doubt still leads to a whole copy of another', async (t) => {
-  const { log } = new LogWorld({ 'cleanup.policy': ['compact'] })
-  const read = async (id: number, _: unknown, offset: number) =>
-    id === 1 && offset === 0 ? { batches: [], resumesAt: 1 } : { batches: [storedAt(id)], resumesAt: -1 }
-  const partition = { log, isr: [1, 2], replicas: [1, 2, 3] }
-  const attempt = (damaged: Set<number>, live = [1, 2]) =>
-    new PeerCopies(partition as never, { of: () => live, read } as never, damaged)
-  const gap = { start: 1, end: 2, mayBeCompacted: true } as never
-  const damagedPeers = new Set<number>()
-  t.notOk(await attempt(damagedPeers, [2]).hasPartOf(gap), 'broker 2 has that gap too')
-  const first = attempt(damagedPeers)
-  t.ok(await first.hasPartOf(gap))
-  await t.rejects(first.readReference!(0, 1), { code: ErrorCode.OPERATION_NOT_ATTEMPTED })
-  const second = attempt(damagedPeers)
-  t.same([await second.hasPartOf(gap), [...second.suppliers]], [true, [2]])
-})
-
-t.test('the repair of a compacted log fails if the replica that it copies stops answering', async (t) => {
-  const { live, copies } = damaged([[storedAt(0)], [storedAt(1)]], { policy: 'compact' })
-  await copies.read(0, 3)
-  live.set(1, undefined)
-  await t.rejects(copies.read(1, 3), { code: ErrorCode.REPLICA_NOT_AVAILABLE })
 })

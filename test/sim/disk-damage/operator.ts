@@ -1,6 +1,8 @@
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { LogDirError } from '../../../src/log/dirs/log-dirs.ts'
 import { partitionDirName, type TopicPartition } from '../../../src/log/file-names.ts'
+import type { Log } from '../../../src/log/log.ts'
+import { AcceptedLoss } from '../../../src/log/state/damage/accepted-loss.ts'
 import { resolveConfig } from '../../../src/node/config/config.ts'
 import { acceptStorageLoss } from '../../../src/node/storage/accept-storage-loss.ts'
 import { DamagedMetadataError } from '../../../src/quorum/damage/metadata-damage.ts'
@@ -91,6 +93,10 @@ export class Operator {
       )
         continue
       const reference = this.#commits.logOf(partitionDirName(log))
+      if (obstacle.includes('deleted keys may return')) {
+        reference.mayHaveDeletedValues = this.#maybeAcceptMix(node, log) || reference.mayHaveDeletedValues
+        continue
+      }
       const lost = reference.records.filter(({ offset }) => log.damage.at(offset) !== undefined)
       if (ranges.length === 0 || lost.some((record) => reference.isNeeded(record))) continue
       if (!this.#hasScrubbed(node)) continue
@@ -100,6 +106,20 @@ export class Operator {
       return true
     }
     return false
+  }
+
+  /** Leaves the request that the command leaves for a running node, once no replica is left that could be copied whole. */
+  #maybeAcceptMix(node: SimNode, { topic, partition, dir, damage }: Log): boolean {
+    const { isr } = node.components!.broker!.replicas.partition(topic, partition)!
+    const isOfNoHelp = ({ id, components }: SimNode): boolean => {
+      const replica = components?.logs.get(topic, partition)
+      return replica !== undefined && (replica.damage.ranges.length > 0 || !isr.includes(id))
+    }
+    const request = new AcceptedLoss(node.disk, dir)
+    if (damage.ranges.length === 0 || request.exists || !this.#world.nodes.every(isOfNoHelp)) return false
+    this.#note('accepts a mix of two compacted logs')
+    request.write(damage.ranges)
+    return true
   }
 
   async #acceptLoss(node: SimNode, { topic, partition }: TopicPartition): Promise<void> {

@@ -12,8 +12,8 @@ export async function endOfLastGap(log: Log): Promise<number | undefined> {
   for (const damaged of log.damage.ranges.filter(({ start }) => start < end).toReversed()) {
     const start = Math.min(damaged.end, end)
     const gapEnd = await lastGapIn(log, { start, end })
-    // Damage may hide a gap.
-    if (gapEnd !== undefined || log.compactedTo !== undefined) return gapEnd ?? start
+    // A gap in doubt may come to count as compaction, whereas damage stays until a copy replaces it.
+    if (gapEnd !== undefined || (damaged.mayBeCompacted && log.compactedTo !== undefined)) return gapEnd ?? start
     end = damaged.start
   }
   return lastGapIn(log, { start: log.localLogStartOffset, end })

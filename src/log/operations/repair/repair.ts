@@ -203,56 +203,37 @@ export class Repair {
     })
   }
 
-  async #replace(job: Job, copies: CopySource, ranges: readonly DamagedRange[]): Promise<void> {
+  async #replace(job: Job, source: CopySource, ranges: readonly DamagedRange[]): Promise<void> {
     const { log, roller, flusher } = this.#parts
     const damaged = new Set(ranges.flatMap(({ start }) => (log.damage.at(start) && log.segments.holding(start)) ?? []))
     if (damaged.size === 0) return
-    // A reference that turns up later would supply only some segments.
-    const source: CopySource = { read: copies.read.bind(copies), readReference: copies.readReference }
-    const takesAll = source.readReference !== undefined
-    this.#ensureRoom(takesAll ? log.segments.all : [...damaged])
+    const { reference } = source
+    const copied = () =>
+      log.segments.from(log.logStartOffset).filter((one) => one.baseOffset < (reference?.end ?? 0) && !damaged.has(one))
+    this.#ensureRoom([...copied(), ...damaged])
     const { active } = log.segments
-    const mustClose = damaged.has(active) || log.producers.isPartial || takesAll
+    const mustClose = damaged.has(active) || log.producers.isPartial || copied().includes(active)
     if (mustClose && active.sizeBytes > 0) log.guard(() => roller.roll(log.logEndOffset))
     // A copy may be less compacted. Its keys must be collected again, or a tombstone would go and leave its value.
     log.compactedTo &&= log.logStartOffset
     this.#parts.onUncompacted()
-    if (takesAll) log.purged(log.logEndOffset)
+    if (reference) log.purged(log.logEndOffset)
     const end = log.segments.active.baseOffset
     await flusher.flush(end)
-    if (takesAll) await this.#rewriteIntact(damaged, end, source, job)
-    await this.#rewriteAll([...damaged], source, job)
+    // The damaged segments come last: until then the log is not compacted, and a restart begins the repair again.
+    const segments = [...copied().filter(({ baseOffset }) => baseOffset < end), ...damaged]
+    for (const first of segments) {
+      const confirm = first === segments.at(-1) ? reference?.confirm : undefined
+      for (let segment: Segment | undefined = first; segment !== undefined;)
+        segment = await new SegmentRepair(this.#parts, segment, source, job).run(confirm)
+    }
     await flusher.flushNames()
     if (!log.isClosed) log.damageChanged()
-  }
-
-  async #rewriteAll(segments: readonly Segment[], source: CopySource, job: Job): Promise<void> {
-    for (const first of segments) {
-      for (let segment: Segment | undefined = first; segment !== undefined;)
-        segment = await new SegmentRepair(this.#parts, segment, source, job).run()
-    }
   }
 
   #ensureRoom(segments: readonly Segment[]): void {
     const { log } = this.#parts
     if (!hasRoomToRepair(log, segments))
       throw new DiskError('ENOSPC', `the disk of ${log.dir} has too little free space to write the segments anew`)
-  }
-
-  /**
-   * Replicas compact at different times. A range from another replica may lack a tombstone whose value is still here,
-   * or have a value whose tombstone is gone here. So a compacted log takes all closed segments from that replica. The
-   * damaged ones come last: until then the log is not compacted, and a restart begins the repair again.
-   */
-  async #rewriteIntact(damaged: ReadonlySet<Segment>, end: number, source: CopySource, job: Job): Promise<void> {
-    const { log } = this.#parts
-    const { clock } = log.environment
-    const intact = () =>
-      log.segments.from(log.logStartOffset).filter((one) => one.baseOffset < end && !damaged.has(one))
-    const startMs = clock.monotonicMs()
-    await this.#rewriteAll(intact(), source, job)
-    // During a long stall, the other replica may have removed a tombstone whose value was copied before.
-    const wasSlow = clock.monotonicMs() - startMs > log.config['delete.retention.ms'] / 2
-    if (wasSlow && hasRoomToRepair(log, log.segments.all)) await this.#rewriteAll(intact(), source, job)
   }
 }

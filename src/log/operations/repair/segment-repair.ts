@@ -77,18 +77,20 @@ export class SegmentRepair {
   }
 
   /** Returns a new, empty segment for the rest of a hole that is too large for one segment. */
-  run(): Promise<Segment | undefined> {
+  run(beforeLastSwap?: () => Promise<void>): Promise<Segment | undefined> {
     const producers = scratchProducers(this.#log, this.#log.producers)
-    return this.#replace(producers).finally(() => producers.release())
+    return this.#replace(producers, beforeLastSwap).finally(() => producers.release())
   }
 
-  async #replace(producers: ProducerState): Promise<Segment | undefined> {
+  async #replace(producers: ProducerState, beforeLastSwap?: () => Promise<void>): Promise<Segment | undefined> {
     this.#ensureUnchanged()
     const log = this.#log
     const end = log.segments.next(this.#old)!.baseOffset
     let isWhole: boolean
     try {
       isWhole = await this.#copy(end)
+      if (isWhole) await beforeLastSwap?.()
+      this.#ensureUnchanged()
       const aborts = await this.#inSlices(reads(log.environment.files, this.#index(producers, end, isWhole)))
       await this.#target.flush(true)
       for (const stretch of this.#unreplaced) await this.#inSlices(this.#setAside(stretch))
@@ -170,8 +172,9 @@ export class SegmentRepair {
 
   async #readIntact(offset: number, segmentEnd: number): Promise<Piece> {
     const end = this.#old.damage.stretches.find(({ start }) => start > offset)?.start ?? segmentEnd
-    const reference = await this.#source.readReference?.(offset, end)
-    if (reference !== undefined && !reference.batches.some(isFiller)) {
+    const { reference: replica } = this.#source
+    const reference = replica && offset < replica.end ? await replica.read(offset, end) : undefined
+    if (reference !== undefined) {
       this.#hasReferenceGaps ||=
         hasGaps(reference.batches, offset) || reference.batches.at(-1)?.nextOffset !== reference.next
       return reference

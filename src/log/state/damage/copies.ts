@@ -15,11 +15,17 @@ export interface Piece {
 export interface CopySource {
   /** Reads damaged offsets from wherever they are intact. */
   read(offset: number, end: number): Promise<Piece>
-  /**
-   * Reads from the one replica that a compacted log is made equal to. Returns undefined where that replica has no copy.
-   * Without this method only the damaged offsets are replaced.
-   */
-  readReference?: ((offset: number, end: number) => Promise<Piece | undefined>) | undefined
+  /** Without it only the damaged offsets are replaced. */
+  readonly reference?: Reference | undefined
+}
+
+/** The one replica that a compacted log is made equal to, below `end` (ADR 45). */
+export interface Reference {
+  readonly end: number
+  /** Returns undefined for offsets whose loss was accepted. @throws ProtocolError if the replica lacks the offset */
+  read(offset: number, end: number): Promise<Piece | undefined>
+  /** @throws ProtocolError if the replica has changed what it has supplied */
+  confirm(): Promise<void>
 }
 
 /** Returns an empty batch that stands for the lost offsets [start, end), so that replicas and readers see no gap. */

@@ -178,7 +178,10 @@ export class LogDamage {
     if (gaps.length === 0) this.#unansweredFile.saveNow(undefined)
   }
 
-  /** Tells `odradek storage accept-loss`, which reads only files, who may still have the damaged records. */
+  /**
+   * Tells `odradek storage accept-loss`, which reads only files, who may still have the damaged records. If the own id
+   * follows others, those have the records, but in a log that does not qualify for a repair (ADR 45).
+   */
   noteUnanswered(brokerIds: readonly number[]): void {
     this.#unansweredFile.saveNow(brokerIds)
   }
