@@ -56,6 +56,7 @@ export const KNOWN = {
     },
     reaches: [
       'restores that use a leader epoch again',
+      'runs with a lagging cleaner',
       'outdated: segment-gap-checkpoint',
       'outdated: leader-epoch-checkpoint',
     ],

@@ -13,6 +13,9 @@ export const ELECTION_WAIT_MS = 5000
 /** It applies only while an incident gives a disk a size. */
 export const RESERVE_BYTES = 200_000
 
+/** This node keeps values and tombstones long after the others have removed both. */
+const LAGGING_CLEANER = { 'log.cleaner.backoff.ms': '20000' }
+
 export interface DamagePlan extends ClusterPlan {
   /** Each has one partition. */
   readonly topics: readonly TopicPlan[]
@@ -46,17 +49,21 @@ export const QUICK_FLAGS = {
 export function planDamage(world: World, profile: Profile): DamagePlan {
   const { random } = world
   const cluster = planCluster(world, NODES, { hasTransactions: random.below(3) === 0, profile })
-  const compacted = random.below(3) === 0 ? CLEANUP_TOPICS.filter(({ name }) => isCompacted(name)) : []
+  const compaction = random.pick(['even', 'lagging', 'none'] as const)
+  const compacted = compaction === 'none' ? [] : CLEANUP_TOPICS.filter(({ name }) => isCompacted(name))
+  const lagging = compaction === 'lagging' ? random.below(NODES) : undefined
+  if (lagging !== undefined) world.count('runs with a lagging cleaner')
   // Without frequent rounds, damage stays hidden and meets the next incident.
   const scrubbing = random.below(3) === 0 && { 'odradek.scrub.interval.ms': '3000' }
   const joining = cluster.isDynamic && { 'controller.quorum.auto.join.enable': 'true' }
   return {
     ...cluster,
-    flags: cluster.flags.map(({ 'replica.selector.class': _, ...flags }) => ({
+    flags: cluster.flags.map(({ 'replica.selector.class': _, ...flags }, place) => ({
       ...flags,
       ...QUICK_FLAGS,
       ...scrubbing,
       ...joining,
+      ...(place === lagging && LAGGING_CLEANER),
     })),
     topics: [{ name: PLAIN_TOPIC, configs: {} }, ...compacted].map(({ name, configs }) => ({
       name,
