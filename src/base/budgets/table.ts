@@ -16,7 +16,7 @@ export const REPLICA_KERNEL_BYTES: number = 6 * 1024
 /** A replica that is written and read, with its metadata. `npm run soak -- small full` measures it. */
 export const REPLICA_BYTES: number = 19 * 1024 + REPLICA_KERNEL_BYTES
 /** The part of that on the heap. */
-const REPLICA_HEAP_BYTES = 13 * 1024
+const REPLICA_HEAP_BYTES = 16 * 1024
 /** A busy codec thread. Like other buffers, it may take twice that with its garbage (`npm run soak -- threads memory`). */
 export const CODEC_THREAD_BYTES: number = 48 * MIB
 /** A broker accepts this many replicas in any memory. */

@@ -46,7 +46,7 @@ t.test('all budgets together fit into 128 MiB to 8 GiB, with any number of repli
   t.same(tooLarge, [])
 })
 
-t.test('from 4 GiB on, every budget has its full size, also beside 9,000 replicas', async (t) => {
+t.test('from 4 GiB on, every budget has its full size, also beside 8,000 replicas', async (t) => {
   const fullMib = {
     requests: 160,
     controllerRequests: 160,
@@ -70,7 +70,7 @@ t.test('from 4 GiB on, every budget has its full size, also beside 9,000 replica
     caches: 128,
     diagnostics: 32,
   }
-  const home = householdOf(4096, { isTiered: true, replicas: 9000 })
+  const home = householdOf(4096, { isTiered: true, replicas: 8000 })
   t.same(Object.fromEntries(Object.keys(fullMib).map((name) => [name, shareOf(name as Budget, home) / MIB])), fullMib)
 })
 
@@ -90,6 +90,6 @@ t.test('a broker accepts the replicas that its memory and its heap hold', async 
   t.ok(maxReplicasOf(householdOf(256)) > 7500)
   const home = householdOf(128)
   t.ok(neededBytes(home, maxReplicasOf(home)) <= home.bytes && neededBytes(home, maxReplicasOf(home) + 1) > home.bytes)
-  t.equal(maxReplicasOf(householdOf(8192, { expectedV8Bytes: 104 * MIB })), 7168)
+  t.equal(maxReplicasOf(householdOf(8192, { expectedV8Bytes: 104 * MIB })), 5824)
   t.equal(maxReplicasOf(householdOf(64)), 500)
 })
