@@ -13,6 +13,7 @@ import {
   TIME_INDEX_SUFFIX,
   TXN_INDEX_SUFFIX,
 } from '../file-names.ts'
+import { unmarkCut } from '../files/cut-mark.ts'
 import {
   findBatch,
   type LocatedBatch,
@@ -603,6 +604,9 @@ export class Segment {
     this.#cutDirs = [...(this.#cutDirs ?? []), ...dirs]
   }
 
+  /** True if the log's directory has the mark of a cut, which the next `syncCut` removes. */
+  hasCutMark = false
+
   get hasUnsyncedCut(): boolean {
     return this.#isCutUnsynced || this.#cutDirs !== undefined
   }
@@ -620,9 +624,10 @@ export class Segment {
    */
   syncCut(): void {
     if (this.#cutDirs) for (const dir of this.#unsyncedDirs()) this.#disk.syncDir(dir)
-    if (!this.#isCutUnsynced) return
-    this.#files.use(this.path, (file) => file.sync())
+    if (this.#isCutUnsynced) this.#files.use(this.path, (file) => file.sync())
     this.#isCutUnsynced = false
+    if (this.hasCutMark) unmarkCut(this.#disk, this.#dir)
+    this.hasCutMark = false
   }
 
   async syncCutAsync(): Promise<void> {

@@ -1,6 +1,7 @@
 import { assert } from '../../../base/assert.ts'
 import { isDiskFull } from '../../../base/disk.ts'
 import { SWAP_SUFFIX } from '../../file-names.ts'
+import { markCut } from '../../files/cut-mark.ts'
 import { call, type DiskWork, runAtOnce } from '../../files/disk-work.ts'
 import type { Segment, SegmentCut } from '../../segment/segment.ts'
 import { ENTRY_BYTES, type SetAsideReason } from '../../shared/set-aside.ts'
@@ -68,6 +69,7 @@ export class LogTruncator {
     log.tail.clear()
     this.#lowerRecoveryPoint(cut.endOffset)
     this.#lowerCheckpoints()
+    markCut(environment.disk, log.dir)
     const gone = segments.from(last.baseOffset).slice(1)
     const isCommitted = cut.endOffset < log.highWatermark
     const asideDirs = aside === undefined ? [] : this.#moveAside(gone, aside, isCommitted)
@@ -78,6 +80,7 @@ export class LogTruncator {
     if (gone.length > 0 && cut.position < last.sizeBytes) last.syncCut()
     if (cut.position < last.sizeBytes) log.ownSegments?.beforeEnd(log.dir, last, cut.position)
     last.truncate(cut, environment.clock.wallMs(), copy)
+    last.hasCutMark = true
     // Lower checkpoints of committed offsets must not reach the disk before the cut.
     if (isCommitted) last.syncCut()
     if (producers === undefined) log.producers.rewindTo(cut.endOffset)
@@ -122,6 +125,7 @@ export class LogTruncator {
     if (log.isTiered && (log.remoteRange?.from ?? lowestEnd) < lowestEnd)
       saveRemoteRange(log, { from: lowestEnd, to: log.segments.first.baseOffset })
     log.ownSegments?.beforeLogStart(log.dir, offset)
+    markCut(log.environment.disk, log.dir)
     const asideDirs = aside === undefined ? [] : this.#moveAside(log.segments.all, aside, mustSync)
     aside?.report()
     log.queue.clear()
@@ -138,6 +142,7 @@ export class LogTruncator {
     this.#markFirst(offset)
     this.#roller.addSegment(offset)
     log.segments.active.cutNames(asideDirs)
+    log.segments.active.hasCutMark = true
     if (mustSync) log.segments.active.syncCut()
     log.producers.loadSnapshot(offset, offset)
     log.logStartOffset = history?.logStartOffset ?? offset

@@ -27,7 +27,7 @@ function flawOf({ log, disk }: LogWorld): string | undefined {
   if (log.logEndOffset < CUT || [...log.batches()].length !== log.logEndOffset) return 'the log lacks records'
   if (log.producers.producers.get(7)?.lastSequence !== log.logEndOffset - 1) return 'the producer state is wrong'
   if (new Set(offsetsOn(disk)).size !== END) return 'records are neither in the log nor set aside'
-  return disk.list(DIR).some(({ name }) => name.endsWith('.deleted')) ? 'a copy is left' : undefined
+  return disk.list(DIR).some(({ name }) => name.endsWith('.cut.deleted')) ? 'a copy is left' : undefined
 }
 
 t.test('a truncation that is given up at any step leaves a valid log, and a later one completes it', async (t) => {
@@ -65,5 +65,27 @@ t.test('a kill or a power failure before any disk operation of a truncation leav
       return flaw ? `operation ${at}: ${flaw}` : []
     })
     t.same(flaws, [], kind)
+  }
+})
+
+t.test('a cut that a start has seen after a kill is not undone by a later power failure', async (t) => {
+  for (const to of [0, 1, 2, 3]) {
+    const w = new LogWorld()
+    for (let offset = 0; offset < 4; offset++) {
+      if (offset === 2) w.log.roll()
+      w.append(batch())
+    }
+    await w.log.flush()
+    const disks: MemoryDisk[] = []
+    w.disk.observer = () => disks.push(w.disk.copy())
+    await w.log.truncate({ kind: 'cut', to })
+    t.notOk(w.disk.list(DIR).some(({ name }) => name.includes('unsynced-cut')))
+    const undone = disks.flatMap((disk, at) => {
+      disk.crash('written')
+      const seen = new LogWorld({}, { disk }).log.logEndOffset
+      disk.crash('synced')
+      return new LogWorld({}, { disk }).log.logEndOffset > seen ? at : []
+    })
+    t.same(undone, [], `to ${to}`)
   }
 })
