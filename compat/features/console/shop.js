@@ -1,6 +1,7 @@
 // A small sample shop, written with kafkajs, that creates the data which the console's tests look at.
 import assert from 'node:assert/strict'
 import kafkajs from 'kafkajs'
+import { eventually } from '../../lib/runner.js'
 
 const { Kafka, logLevel, CompressionTypes } = kafkajs
 const CITIES = ['Praha', 'Wien', 'Berlin', 'Zürich', 'Triest']
@@ -88,7 +89,12 @@ export class Shop {
 
   async createTopic(topic, numPartitions, configs = {}) {
     const configEntries = Object.entries(configs).map(([name, value]) => ({ name, value }))
-    assert(await this.admin.createTopics({ topics: [{ topic, numPartitions, configEntries }] }), `${topic} exists`)
+    assert(
+      await this.admin.createTopics({ topics: [{ topic, numPartitions, configEntries }], waitForLeaders: false }),
+      `${topic} exists`,
+    )
+    // The own wait of kafkajs fails if a broker has not heard of the topic yet.
+    await eventually(`${topic} has leaders`, () => this.admin.fetchTopicOffsets(topic))
   }
 
   producerOf(clientId, options) {
