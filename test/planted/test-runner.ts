@@ -41,7 +41,10 @@ export class TestRunner {
   /** Runs all tests of a file without a bug, and returns those that pass. Call it once, before `firstFailure`. */
   survey(file: string): Promise<PassedTest[]> {
     const path = this.#copy.path(file)
-    writeFileSync(path, readFileSync(path, 'utf8').replace(/^import (\w+).* from "tap"/m, 'const $1 = plantedRoot'))
+    writeFileSync(
+      path,
+      readFileSync(path, 'utf8').replace(/^import (?!type )(\w+).* from 'tap'/m, 'const $1 = plantedRoot'),
+    )
     return this.#run({ path, tests: undefined, bug: undefined })
   }
 

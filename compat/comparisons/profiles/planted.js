@@ -27,7 +27,7 @@ const copy = new Copy()
 process.on('exit', () => copy.remove())
 for (const bug of BUGS.map((wanted) => KNOWN_BUGS.find(({ name }) => name === wanted)))
   for (const file of new Set(bug.patches.map((patch) => patch.file)))
-    await copy.write(file, patched(file, copy.read(file), bug))
+    copy.write(file, patched(file, copy.read(file), bug))
 execFileSync(process.execPath, ['scripts/build.js', '--no-types'], { cwd: copy.root })
 PROGRAMS.odradek.start = (file) => [process.execPath, join(copy.root, 'bin/odradek.js'), 'start', '--config', file]
 
