@@ -10,16 +10,21 @@ export interface Placed {
 /** Unused bytes are dropped when they exceed this part of the used ones, and the least size. */
 const WASTE = { part: 1 / 4, leastBytes: 64 * 1024 }
 
+/** A buffer that can grow in place is a mapping of its own, which pays off above this size. It is moved in such pieces. */
+const PIECE_BYTES = 64 * 1024
+/** Such a buffer reserves this multiple of its first size. The largest size at once would exceed `ulimit -v`. */
+const RESERVED_TIMES = 24
+
 /** A value that has grown may grow again. Without spare room it would keep moving. */
 const roomFor = (length: number): number => length + (length >> 3)
 
 /**
  * Holds values that are overwritten again and again. A buffer for each would outlive the young generation. The one buffer
- * here grows and is compacted in place, so its bytes never exist twice.
+ * here is compacted in place, and grows in place or piece by piece, so its bytes never exist twice.
  */
 export class ValueSpace {
-  readonly #buffer: ArrayBuffer
-  readonly #bytes: Uint8Array
+  readonly #mostBytes: number
+  #bytes = new Uint8Array(0)
   /** In the order of their places. */
   readonly #placed: (Placed | undefined)[] = []
   #usedBytes = 0
@@ -27,8 +32,7 @@ export class ValueSpace {
 
   /** @param maxBytes the most that all values may have together */
   constructor(maxBytes: number) {
-    this.#buffer = new ArrayBuffer(0, { maxByteLength: 3 * maxBytes + 2 * WASTE.leastBytes })
-    this.#bytes = new Uint8Array(this.#buffer)
+    this.#mostBytes = 3 * maxBytes + 2 * WASTE.leastBytes
   }
 
   get usedBytes(): number {
@@ -58,13 +62,30 @@ export class ValueSpace {
 
   #append(place: Placed, room: number): void {
     if (this.#usedBytes > (1 + WASTE.part) * this.#liveBytes + WASTE.leastBytes) this.#compact()
+    if (this.#usedBytes + room > this.#bytes.length) this.#grow(this.#usedBytes + room)
     place.start = this.#usedBytes
     place.room = room
     place.index = this.#placed.push(place) - 1
     this.#usedBytes += room
-    // The system gives memory only to the pages that are written.
-    if (this.#usedBytes > this.#buffer.byteLength)
-      this.#buffer.resize(Math.min(2 * this.#usedBytes, this.#buffer.maxByteLength))
+  }
+
+  /** The system gives memory only to the pages that are written, and takes it back from a buffer that shrinks. */
+  #grow(bytes: number): void {
+    const old = this.#bytes
+    if (bytes > old.buffer.maxByteLength) {
+      const maxByteLength = Math.min(RESERVED_TIMES * bytes, this.#mostBytes)
+      this.#bytes = new Uint8Array(
+        bytes > PIECE_BYTES ? new ArrayBuffer(0, { maxByteLength }) : new ArrayBuffer(2 * bytes),
+      )
+    }
+    const { buffer } = this.#bytes
+    if (buffer.resizable) buffer.resize(Math.min(2 * bytes, buffer.maxByteLength))
+    if (this.#bytes === old) return
+    for (let end = this.#usedBytes; end > 0; end -= PIECE_BYTES) {
+      const start = Math.max(0, end - PIECE_BYTES)
+      this.#bytes.set(old.subarray(start, end), start)
+      if (old.buffer.resizable) old.buffer.resize(start)
+    }
   }
 
   #compact(): void {
