@@ -54,6 +54,17 @@ t.test('the coordinator reports lag from the offsets of the leaders, and each se
   t.same(ends, ['1: orders 0 = 10', '4: orders 1 = 20', '5: orders 2 = 30'])
 })
 
+t.test('a partition without a commit leaves the sum alone once its records are deleted', async (t) => {
+  const { cluster, scrape } = await withCommits({ g: [1, 2] })
+  const sumAfterDeleting = async (offset: number) => {
+    const topics = [{ name: 'orders', partitions: [{ partitionIndex: 2, offset }] }]
+    await cluster.send(5, API_KEY.DELETE_RECORDS, 2, { topics, timeoutMs: 1000 })
+    return (await scrape())('kafka_consumergroup_lag_sum')
+  }
+  t.same(await sumAfterDeleting(29), [])
+  t.same(await sumAfterDeleting(30), ['4: g orders = 27'])
+})
+
 t.test('a partition whose leader is silent or gone has no lag, and its topic has no sum', async (t) => {
   const { cluster, scrape } = await withCommits({ g: [1, 2, 3] })
   cluster.node(5).kill('synced')

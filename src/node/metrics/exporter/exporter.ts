@@ -6,8 +6,8 @@ import { keyOf } from '../../../coordinator/group/offsets/committed-offset.ts'
 import { formatHostPort } from '../../../net/listener.ts'
 import type { NodeComponents } from '../../node-components.ts'
 import { isFenced } from '../probes.ts'
-import { groupPartitionRows, groupTotalRows, uncommittedRows } from './group-rows.ts'
-import { highWatermarks, type TopicPartition } from './high-watermarks.ts'
+import { groupPartitionRows, groupTotalRows, uncommittedOf, uncommittedRows } from './group-rows.ts'
+import { emptyOf, highWatermarks, type TopicPartition } from './high-watermarks.ts'
 import { LimitedSeries } from './series.ts'
 import { topicRows } from './topic-rows.ts'
 
@@ -33,13 +33,17 @@ export async function exporterMetrics(
   }
 
   const wanted = new Map<string, TopicPartition>()
-  await each(groups.positions(), ({ offsets }) => {
-    for (const commit of offsets) wanted.set(keyOf(commit.topic, commit.partition), commit)
+  const uncommitted = new Map<string, TopicPartition>()
+  await each(groups.positions(), (group) => {
+    for (const commit of group.offsets) wanted.set(keyOf(commit.topic, commit.partition), commit)
+    for (const one of uncommittedOf(group, image)) uncommitted.set(keyOf(one.topic, one.partition), one)
   })
   const ofTopics = [...new Set(wanted.values().map(({ topic }) => topic))].flatMap((topic) =>
     Array.from(image.topics.byName.get(topic)?.partitions.values() ?? [], ({ index }) => ({ topic, partition: index })),
   )
-  const ends = await highWatermarks(ofTopics, { client, image, timers: time.timers })
+  const asker = { client, image, timers: time.timers }
+  const ends = await highWatermarks(ofTopics, asker)
+  const empty = await emptyOf(uncommitted, ends, asker)
 
   // The series are added in the order of their importance, because the limit drops the last ones.
   const series = new LimitedSeries(maxSeries)
@@ -47,7 +51,7 @@ export async function exporterMetrics(
     series.add([
       { labels: { id: String(nodeId), address: formatHostPort(advertised) }, values: { kafka_broker_info: 1 } },
     ])
-  await each(groups.positions(), (group) => series.add(groupTotalRows(group, ends, image)))
+  await each(groups.positions(), (group) => series.add(groupTotalRows(group, ends, empty, image)))
   // The alert for stuck groups needs the lags of single partitions, and many of these must not displace the topics.
   const forTopics = series.room / 2
   const postponed = new Set<string>()

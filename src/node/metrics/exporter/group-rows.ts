@@ -1,6 +1,7 @@
 import type { GroupPosition } from '../../../coordinator/group/group-coordinator.ts'
 import { type CommittedOffset, keyOf } from '../../../coordinator/group/offsets/committed-offset.ts'
 import type { MetadataImage } from '../../../metadata/image.ts'
+import type { TopicPartition } from './high-watermarks.ts'
 import type { Row } from './series.ts'
 
 type HighWatermarks = ReadonlyMap<string, number>
@@ -22,9 +23,15 @@ function uncommittedIn(topic: string, commits: readonly CommittedOffset[], { top
   )
 }
 
+export const uncommittedOf = ({ offsets }: GroupPosition, image: MetadataImage): TopicPartition[] =>
+  [...Map.groupBy(offsets, ({ topic }) => topic)].flatMap(([topic, commits]) =>
+    uncommittedIn(topic, commits, image).map((partition) => ({ topic, partition })),
+  )
+
 export const groupTotalRows = (
   { groupId, members, offsets, hasLeft }: GroupPosition,
   ends: HighWatermarks,
+  empty: ReadonlySet<string>,
   image: MetadataImage,
 ): Row[] => [
   { labels: { consumergroup: groupId }, values: { kafka_consumergroup_members: members } },
@@ -32,8 +39,8 @@ export const groupTotalRows = (
     Map.groupBy(offsets, ({ topic }) => topic),
     ([topic, commits]) => {
       const lag = sumIfKnown(commits.map((commit) => lagOf(commit, ends)))
-      // Without a commit, any number of a partition's records may be waiting, unless it has never had one.
-      const isWhole = uncommittedIn(topic, commits, image).every((index) => ends.get(keyOf(topic, index)) === 0)
+      // Without a commit, any number of a partition's records may be waiting, unless it has none.
+      const isWhole = uncommittedIn(topic, commits, image).every((index) => empty.has(keyOf(topic, index)))
       return {
         labels: { consumergroup: groupId, topic },
         values: {
