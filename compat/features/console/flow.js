@@ -161,6 +161,42 @@ export function flow(tab) {
     tab.assertNoFaults()
   })
 
+  scenario('flow: a group that has fetched far ahead has the rate of its commits', async () => {
+    await open('flow', { q: 'slow' })
+    const fetched = Promise.withResolvers()
+    const consumer = await shop.consume('slow', 'slow-app', 'orders', { autoCommit: false, eachBatch: fetched.resolve })
+    await fetched.promise
+    let loads = 0
+    // Each load finds 14 more records committed, and counts as two seconds on a machine of any speed.
+    await page.route('**/api/flow*', async (route) => {
+      const load = ++loads
+      await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: String(14 * load) }])
+      await route.fulfill({ json: { ...(await (await route.fetch()).json()), atMs: 2000 * load } })
+    })
+    await page.reload()
+    await sees('7/s', picture)
+    await page.unrouteAll({ behavior: 'wait' })
+    await consumer.disconnect()
+    tab.assertNoFaults()
+  })
+
+  scenario('flow: a large picture opens at a size that can be read, and Fit shows all of it', async () => {
+    await open('flow')
+    await page.route('**/api/flow*', async (route) => {
+      const flow = await (await route.fetch()).json()
+      const topics = Array.from({ length: 30 }, (_, at) => ({ name: `lane-${at}`, partitions: 1, total: 1 }))
+      const writes = topics.map(({ name }) => ({ clientId: 'router', topic: name, total: 1 }))
+      await route.fulfill({ json: { ...flow, topics, writes, groups: [], reads: [] } })
+    })
+    await page.reload()
+    const heightOfName = async () => (await picture.getByText('lane-0', { exact: true }).boundingBox()).height
+    await eventually('the names can be read', async () => (await heightOfName()) >= 9)
+    await button('Fit').click()
+    await eventually('the picture fits the window', async () => (await picture.boundingBox()).height <= DESKTOP.height)
+    await page.unrouteAll({ behavior: 'wait' })
+    tab.assertNoFaults()
+  })
+
   scenario('flow: of many topics the picture shows a part, says so, and finds the others', async () => {
     await open('flow')
     const topics = Array.from({ length: 100 }, (_, at) => ({ topic: `tenant-${at}` }))

@@ -1,8 +1,11 @@
 // In these scenarios a form must write what the user has meant, to the partition of its key.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { buffer } from 'node:stream/consumers'
 import { scenario } from '../../lib/runner.js'
-import { consumed } from './program.js'
+import { consumed, startProgram } from './program.js'
 import { register } from './shop.js'
 
 const KEYS = ['ada', 'bob', 'cyd', 'dan', 'eve', 'fay']
@@ -57,6 +60,9 @@ export function typedScenarios({ tab, shop, url, bootstrap, registryUrl }) {
     const { y } = await dialog.getByRole('alert').boundingBox()
     await page.setViewportSize({ width, height })
     assert(y < 300, `the error is at ${y}`)
+    await field('retention').fill('7')
+    await confirm()
+    await sees('Retention 7: add the unit', dialog)
     await field('retention').fill('86400000')
     await confirm()
     await tab.isTold('Topic daily is created.')
@@ -68,7 +74,48 @@ export function typedScenarios({ tab, shop, url, bootstrap, registryUrl }) {
     tab.assertNoFaults()
   })
 
+  scenario('typed: an error lies above the open record', async () => {
+    await open('topic', { name: 'orders', record: '0:0' })
+    await page.route('**/download', (route) => route.fulfill({ status: 500, json: { error: 'The disk is slow.' } }))
+    await page.locator('dialog.drawer').getByRole('button', { name: 'Download' }).click()
+    await tab.isTold('The disk is slow.')
+    await page.unrouteAll()
+    // Only the top layer lies above a modal dialog, which makes the rest inert for any test by the pointer.
+    assert.equal(await page.locator('.toasts :popover-open').count(), 1)
+    await tab.screenshot('error-above-drawer')
+    await page.keyboard.press('Escape')
+    tab.assertNoFaults()
+  })
+
   if (registryUrl === undefined) return
+
+  scenario('typed: a registration whose answer is lost may have been made', async () => {
+    const lossy = createServer(async (request, response) => {
+      const { method, url: path, headers } = request
+      const body = method === 'GET' ? undefined : await buffer(request)
+      const type = { 'content-type': headers['content-type'] ?? 'application/json' }
+      const answer = await fetch(registryUrl + path, { method, headers: type, body })
+      if (method === 'POST' && path.startsWith('/subjects/lost-value/versions')) response.destroy()
+      else response.writeHead(answer.status, type).end(await answer.text())
+    }).listen(0, '127.0.0.1')
+    await once(lossy, 'listening')
+    const registry = `http://127.0.0.1:${lossy.address().port}`
+    const own = await startProgram('console', '-b', bootstrap, '--port', '0', '--schema-registry', registry)
+    try {
+      await tab.open(own.url, 'schemas')
+      await button('Register schema').click()
+      await field('name').fill('lost-value')
+      await field('schema').fill(TICKET)
+      await confirm()
+      await sees('The change may have been made.', dialog)
+      assert((await fetch(`${registryUrl}/subjects/lost-value/versions/1`)).ok)
+    } finally {
+      await page.goto('about:blank')
+      await own.stop()
+      lossy.close()
+    }
+    tab.assertNoFaults()
+  })
 
   scenario('typed: an emptied value stays empty and keeps the focus', async () => {
     await shop.createTopic('bookings', 1)

@@ -515,6 +515,10 @@ export const Flow = object({
       id: text,
       total,
       counts: doc(oneOf('received', 'committed'), 'What `total` counts.'),
+      commits: doc(
+        orNull(object({ total: integer, partitions: integer })),
+        "The sum of a group's committed offsets, and their number.",
+      ),
       lag: count,
       isUncommitted: doc(boolean, 'Whether the lag of a group is unknown for lack of a commit.'),
       leastLag: doc(count, 'The lag in the partitions with a commit, if only others lack one.'),

@@ -20,6 +20,8 @@ export function checkUser(name: string): void {
 /** Odradek has only users. The other two are what plug-ins of other brokers add. */
 const PRINCIPAL_TYPES = ['User', 'Group', 'Role']
 
+const isUserType = (type: string): boolean => type.trim().toLowerCase() === 'user'
+
 function resourceProblem({ resourceType, patternType, resourceName: name }: Acl): string | undefined {
   if (name === '*') return patternType === 'PREFIXED' ? 'For all names, choose the pattern LITERAL.' : undefined
   if (resourceType !== 'TOPIC' || /^[\w.-]+$/.test(name)) return undefined
@@ -28,13 +30,15 @@ function resourceProblem({ resourceType, patternType, resourceName: name }: Acl)
     : 'Name one topic, with letters, digits, ".", "_" and "-".'
 }
 
-export function checkAcl(acl: Acl): void {
+/** @param principals those of the existing ACLs, which tell the types that a plug-in of this cluster adds */
+export function checkAcl(acl: Acl, principals: readonly string[] = []): void {
   const { principal, resourceName, host } = acl
   const [, type, name] = /^([^:]*):(.*)$/s.exec(principal) ?? []
   checkName('principal', principal)
   checkName('user', name)
   checkName('name', resourceName)
-  if (type !== undefined && (!PRINCIPAL_TYPES.includes(type) || name === ''))
+  const types = [...PRINCIPAL_TYPES, ...principals.map((one) => one.split(':')[0]!).filter((one) => !isUserType(one))]
+  if (type !== undefined && (!types.includes(type) || name === ''))
     throw new HttpError(400, `The principal ${principal} would match no client. Write it as User:${name || 'NAME'}.`)
   const problem = resourceProblem(acl)
   if (problem) throw new HttpError(400, `The name ${JSON.stringify(resourceName)} would match nothing. ${problem}`)

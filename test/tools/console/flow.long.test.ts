@@ -22,7 +22,10 @@ t.test('the routes tell who writes and reads, what has happened, and where a key
   await commit(1)
   await send(shop, 'orders')
   t.has(await get('flow?q=SHOP'), { writes: [{ total: 4 }], matching: { topics: 1, arrows: 1 } })
-  t.has(await get('flow?q=billing-app'), { reads: [{ lag: 3, isUncommitted: false }], matching: { arrows: 1 } })
+  t.has(await get('flow?q=billing-app'), {
+    reads: [{ lag: 3, isUncommitted: false, counts: 'received', commits: { total: 1, partitions: 1 } }],
+    matching: { arrows: 1 },
+  })
 
   await t.rejects(send(shop, 'orders', { value: Buffer.alloc(2_000_000) }))
   t.match(linesOf(await get('journal?q=shop&limit=2')), [/^shop got MESSAGE_TOO_LARGE/, /^shop wrote .* 3$/])

@@ -9,7 +9,7 @@ import { Rates } from '../../../src/tools/console/page/flow/rates.ts'
 type Pairs = readonly (readonly [id: string, topic: string])[]
 
 function flowWith(writes: Pairs, reads: Pairs, members: (groupId: string) => string[]): Flow {
-  const figures = { total: 0, counts: 'received', lag: 0, isUncommitted: false, leastLag: null } as const
+  const figures = { total: 0, counts: 'received', commits: null, lag: 0, isUncommitted: false, leastLag: null } as const
   return {
     atMs: 0,
     epoch: 1,
@@ -147,3 +147,19 @@ t.test('a rate follows the last seconds, and skips a total that has begun anew',
   t.same([rateAt(9, 2, 0), rateAt(20, 2, 0), rateAt(21, 2, null)], [20, 0, null])
   t.same([rateAt(22, 2, 0), rateAt(22.25, 2, 1), rateAt(25, 2, 6)], [null, null, 2], 'a moment gives no rate')
 })
+
+t.test(
+  'commits give a rate if they come every five seconds, and none if they come every 30 or have ended',
+  async (t) => {
+    const ratesWith = (everySeconds: number, untilSecond = 100) => {
+      const rates = new Rates()
+      const all = Array.from({ length: 50 }, (_, load) => {
+        const second = Math.min(2 * load, untilSecond)
+        rates.add(2000 * load, 1, [['a', 7 * (second - (second % everySeconds))]])
+        return rates.ifSteady('a')
+      })
+      return [...new Set(all.slice(20))]
+    }
+    t.same([ratesWith(5), ratesWith(30), ratesWith(5, 20)], [[7], [null], [null]])
+  },
+)

@@ -27,5 +27,8 @@ t.test('a name that nothing could match is refused, and unusual ones pass', asyn
     [{ resourceName: '*', patternType: 'PREFIXED' }, /choose the pattern LITERAL/],
   ] as const)
     t.throws(() => checkAcl({ ...ACL, ...wrong }), advice)
+  const existing = ['ServiceAccount:billing', 'user:typo']
+  t.doesNotThrow(() => checkAcl({ ...ACL, principal: 'ServiceAccount:shop' }, existing), 'the type of a plug-in')
+  t.throws(() => checkAcl({ ...ACL, principal: 'user:ada' }, existing), /Write it as User:ada/)
   t.throws(() => checkUser('a:b'), /at the colon/)
 })

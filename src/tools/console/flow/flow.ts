@@ -125,7 +125,7 @@ async function agesOf(client: Client, topics: readonly TopicMetadata[]) {
 }
 
 function readOf({ id, topic, total }: Count, group?: GroupLag): Flow['reads'][number] {
-  const read = { topic, id, total, counts: 'received' } as const
+  const read = { topic, id, total, counts: 'received', commits: null } as const
   if (group === undefined) return { ...read, by: 'client', lag: null, isUncommitted: false, leastLag: null }
   const partitions = group.partitions.filter((one) => one.topic === topic)
   const hasPlace = partitions.some(({ committed }) => committed !== null)
@@ -133,13 +133,12 @@ function readOf({ id, topic, total }: Count, group?: GroupLag): Flow['reads'][nu
   const isUncommitted = group.uncommittedTopics.includes(topic) || (!hasPlace && !isEmpty && !group.isLagMissing)
   // A partition without a commit has no records, unless the topic is uncommitted.
   const lags = partitions.map(({ lag, end }) => lag ?? (end === null ? null : 0))
+  const offsets = partitions.flatMap(({ committed }) => committed ?? [])
+  const commits = hasPlace ? { total: offsets.reduce((all, one) => all + one, 0), partitions: offsets.length } : null
   return {
     ...read,
-    // A client may fetch far ahead of its handler, so commits tell the pace of a group better.
-    ...((total === null || hasPlace) && {
-      counts: 'committed',
-      total: hasPlace ? sum(partitions.map(({ committed }) => committed ?? 0)) : null,
-    }),
+    ...(total === null && { counts: 'committed', total: commits?.total ?? null }),
+    commits,
     by: 'group',
     lag: (hasPlace || isEmpty) && !isUncommitted ? sum(lags) : null,
     isUncommitted,

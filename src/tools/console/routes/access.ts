@@ -139,7 +139,12 @@ export const ACCESS = [
     fields: ACL_FIELDS,
     returns: Done,
     run: async ({ client }, acl) => {
-      checkAcl(acl)
+      // The creation reports a missing authorizer or right.
+      const existing = await describeAcls(client).catch(() => [])
+      checkAcl(
+        acl,
+        existing.map(({ principal }) => principal),
+      )
       checkAll(await createAcls(client, [encoded(acl)]))
       return {}
     },

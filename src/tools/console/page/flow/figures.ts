@@ -11,15 +11,22 @@ export type RateOf = (part: Use | Box) => number | null
 /** The rate of an arrow begins anew if it changes from counting what is received to counting commits. */
 const seriesOf = (part: Use | Box): string => part.key + (('read' in part && part.read?.counts) || '')
 
+/** The first commit in a partition adds its whole offset to the total, so the rate then begins anew. */
+const commitsOf = (part: Use | Box): string => `${part.key} commits ${'read' in part && part.read?.commits?.partitions}`
+
 export function useRates({ atMs, epoch, topics }: Flow, { arrows }: Graph): RateOf {
   const [rates] = useState(() => new Rates())
   rates.add(atMs, epoch, [
     ...topics.map(({ name, total }) => [boxKey('topic', name), total] as const),
     ...arrows
       .flatMap(({ uses }) => uses)
-      .map((use) => [seriesOf(use), (use.write ?? use.read)?.total ?? null] as const),
+      .flatMap((use) => [
+        [seriesOf(use), (use.write ?? use.read)?.total ?? null] as const,
+        [commitsOf(use), use.read?.commits?.total ?? null] as const,
+      ]),
   ])
-  return (part) => rates.of(seriesOf(part))
+  // A client may fetch far ahead of its handler, so frequent commits tell the pace of a group better.
+  return (part) => rates.ifSteady(commitsOf(part)) ?? rates.of(seriesOf(part))
 }
 
 const FIRST_SHORTENED = 10_000

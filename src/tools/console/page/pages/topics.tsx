@@ -121,9 +121,14 @@ export function TopicsPage() {
   )
 }
 
+const LEAST_BARE_MS = 60_000
+
 function retentionMsOf(text: string): string {
   const ms = parseMs(text)
   if (ms === undefined) throw new Error(`Retention ${text}: write it as 90s, 12h, 7d or forever.`)
+  // The field names no unit, and a 7 that was meant as days would have the records deleted at once.
+  if (/^\d+$/.test(text) && Number(text) < LEAST_BARE_MS)
+    throw new Error(`Retention ${text}: add the unit, such as ${text}d or ${text}ms.`)
   return ms
 }
 
