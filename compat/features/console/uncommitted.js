@@ -51,7 +51,8 @@ export function uncommittedScenarios({ tab, shop, url, bootstrap }) {
 
   scenario('uncommitted: a stopped group shows the partition that it has not begun, with an unknown lag', async () => {
     await shop.createTopic('tasks', 3)
-    await Promise.all([send('tasks', 0, 2), send('tasks', 1, 2)])
+    await Promise.all([send('tasks', 0, 2), send('tasks', 1, 2), send('tasks', 2, 2)])
+    await shop.admin.deleteTopicRecords({ topic: 'tasks', partitions: [{ partition: 2, offset: '2' }] })
     await commit('tasking', 'tasks', 2)
     await open('groups')
     await sees('unknown', rows('Groups').filter({ hasText: 'tasking' }))

@@ -64,7 +64,9 @@ export async function describedGroups(
   const shown = new Set(listed.flat().map(partitionKey))
   const led = existing.filter((partition) => shown.has(partitionKey(partition)))
   const { found: ends } = await tryOffsetsAt(client, led, OFFSET_OF.LATEST)
-  return found.map(({ group }, at) => tableOf(group, listed[at]!, committed[at]!, ends))
+  const written = scope === 'all' ? led.filter((one) => ends.get(partitionKey(one))?.offset) : []
+  const { found: starts } = await tryOffsetsAt(client, written, OFFSET_OF.EARLIEST)
+  return found.map(({ group }, at) => tableOf(group, listed[at]!, committed[at]!, ends, starts))
 }
 
 function tableOf(
@@ -72,6 +74,7 @@ function tableOf(
   listed: readonly TopicPartition[],
   committed: Committed,
   ends: ReadonlyMap<string, FoundOffset>,
+  starts: ReadonlyMap<string, FoundOffset>,
 ): DescribedGroup {
   const shareLags = type === 'share' && new Map(committed.map((one) => [partitionKey(one), one.lag]))
   if (state === 'Dead' && committed.length === 0) check(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${group}`)
@@ -84,7 +87,9 @@ function tableOf(
     const currentOffset = offsets.get(key) ?? null
     const logEndOffset = ends.get(key)?.offset ?? null
     const behind = currentOffset === null || logEndOffset === null ? null : Math.max(0, logEndOffset - currentOffset)
-    const lag = shareLags ? (shareLags.get(key) ?? null) : behind
+    // Nothing waits in a partition whose records are all deleted, also without a commit.
+    const isEmptied = starts.get(key)?.offset === logEndOffset
+    const lag = (shareLags ? shareLags.get(key) : behind) ?? (isEmptied ? 0 : null)
     const { topic, partition } = one
     return { topic, partition, currentOffset, logEndOffset, lag, ...ownerOf(owners.get(key)) }
   })
