@@ -194,6 +194,11 @@ export class Node {
     return { tls: this.#tls, mechanismsOf: (listener) => this.#sasl?.listeners.get(listener)?.mechanisms ?? [] }
   }
 
+  /** The names of the SCRAM users that the configuration has, and not the cluster's metadata. */
+  get configuredScramUsers(): readonly string[] {
+    return Object.keys(this.#setup.config.scramUsers ?? {})
+  }
+
   get #servesClients(): boolean {
     return this.#serves && !this.#setup.clientHold?.isHolding
   }

@@ -429,7 +429,11 @@ export const Acl = object({
 })
 export type Acl = TypeOf<typeof Acl>
 
-export const User = object({ name: text, mechanisms: list(text) })
+export const User = object({
+  name: text,
+  mechanisms: list(text),
+  isStored: doc(boolean, 'False for a user from --sasl, which cannot be removed.'),
+})
 export type User = TypeOf<typeof User>
 
 const entity = doc(orNull(text), 'A name, or <default>.')

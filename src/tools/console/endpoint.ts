@@ -24,6 +24,8 @@ export interface Call {
   readonly serdes: Serdes
   /** The brokers' clock, which a test can advance. */
   readonly clock: Pick<System['clock'], 'wallMs'>
+  /** The SCRAM users from --sasl, which only a broker's own console knows. */
+  readonly configuredUsers?: readonly string[] | undefined
   controller(): Promise<ControllerView>
 }
 

@@ -71,6 +71,7 @@ export async function openNodeConsole(
     key: KEY,
     tls: nodes[0]!.security.tls,
     target: { ...target, hasScram: (user, mechanism) => running().some((node) => hasScram(node, user, mechanism)) },
+    configuredUsers: nodes[0]!.configuredScramUsers,
     password,
     isReadOnly: config['odradek.console.read.only'],
     registry,

@@ -31,6 +31,7 @@ const MAX_BODY_BYTES = 1024 * 1024
 export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'>, Secrets {
   readonly at: HttpAddress
   readonly target: Target
+  readonly configuredUsers?: readonly string[]
   readonly isReadOnly: boolean
   /**
    * Returns the schema registry. The console calls this function for each HTTP request and does not keep the result,
@@ -131,7 +132,7 @@ async function about(options: ConsoleOptions, access: Access, request: HttpReque
 }
 
 function routeOf(endpoint: ConsoleEndpoint, options: ConsoleOptions, access: Access): Route {
-  const { formats, controlled, target, thread } = options
+  const { formats, controlled, target, thread, configuredUsers } = options
   const clock = controlled ? { wallMs: () => controlled.controls.clock.now.getTime() } : target.system.clock
   return {
     method: endpoint.method,
@@ -149,7 +150,7 @@ function routeOf(endpoint: ConsoleEndpoint, options: ConsoleOptions, access: Acc
         const registry = options.registry?.()
         const serdes = serdesOf(formats, registry?.lookup)
         const topicId = input.topicId as string | undefined
-        const call = { client, topic, topicId, registry, serdes, clock, controller }
+        const call = { client, topic, topicId, registry, serdes, clock, controller, configuredUsers }
         return await answer(await endpoint.run(call, input, path))
       } catch (error) {
         throw await withNearestTopic(client, error)

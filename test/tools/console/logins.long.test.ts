@@ -41,7 +41,11 @@ for (const [name, start] of Object.entries({
     await as('admin:a').post('users', { name: 'changed', password: 'new' })
     for (const login of ['gone:g', 'changed:old'])
       for (const page of ['topics', 'users']) t.match(await as(login).refusal('GET', page), /^401/)
-    t.match(await as('changed:new').get('users'), [{ name: 'changed' }])
+    t.match(await as('changed:new').get('users'), [
+      { name: 'changed', isStored: true },
+      { name: 'admin', isStored: false },
+    ])
+    t.match(await as('admin:a').refusal('DELETE', 'users?name=admin'), /^400 .*comes from --sasl/)
   })
 
 t.test('odradek console refuses the next change of a removed user, and then its reads', async (t) => {

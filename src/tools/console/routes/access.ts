@@ -8,7 +8,7 @@ import type { Client } from '../../client/client.ts'
 import { ClientError } from '../../client/client-error.ts'
 import { checkAll } from '../../client/outcomes.ts'
 import { alterQuotas, DEFAULT_ENTITY, describeQuotas } from '../../client/quotas.ts'
-import { credentialsOf, removePasswords, setPassword } from '../../client/scram-users.ts'
+import { credentialsOf, MECHANISMS, removePasswords, setPassword } from '../../client/scram-users.ts'
 import { Acl, Done, Quota, User } from '../answers.ts'
 import { byName, endpoint } from '../endpoint.ts'
 import { checkAcl, checkName, checkUser } from '../names.ts'
@@ -163,12 +163,16 @@ export const ACCESS = [
   endpoint({
     method: 'GET',
     path: '/api/users',
-    doc: 'Lists the users of SCRAM in the metadata of the cluster.',
+    doc: 'Lists the users of SCRAM in the metadata of the cluster, and then those from --sasl.',
     returns: list(User),
-    run: async ({ client }) =>
-      [...Map.groupBy(await credentialsOf(client), ({ user }) => user)].map(([name, credentials]) => {
-        return { name, mechanisms: credentials.map(({ mechanism }) => mechanism) }
-      }),
+    run: async ({ client, configuredUsers = [] }) => {
+      const stored = Map.groupBy(await credentialsOf(client), ({ user }) => user)
+      return [...new Set([...stored.keys(), ...configuredUsers])].map((name) => ({
+        name,
+        mechanisms: stored.get(name)?.map(({ mechanism }) => mechanism) ?? MECHANISMS,
+        isStored: stored.has(name),
+      }))
+    },
   }),
   endpoint({
     method: 'POST',
@@ -197,9 +201,11 @@ export const ACCESS = [
     doc: 'Removes a user of SCRAM.',
     fields: { name: required('string', 'Name of the user.') },
     returns: Done,
-    run: async ({ client }, { name }) => {
-      if (!(await removePasswords(client, name))) throw new HttpError(404, `There is no user ${name}.`)
-      return {}
+    run: async ({ client, configuredUsers }, { name }) => {
+      if (await removePasswords(client, name)) return {}
+      if (configuredUsers?.includes(name))
+        throw new HttpError(400, `User ${name} comes from --sasl. Start the broker without it.`)
+      throw new HttpError(404, `There is no user ${name}.`)
     },
   }),
   endpoint({

@@ -146,9 +146,13 @@ const SET_PASSWORD = 'Create a user, or change its password'
 function SetPassword({ users }: { users: readonly User[] }) {
   const [name, setName] = useState('')
   const acls = useAclCount(name)
-  const exists = users.some((one) => one.name === name)
+  const { isInBroker } = useAbout()
+  const known = users.find((one) => one.name === name)
+  const exists = known !== undefined
   const run = ({ password }: Values) =>
-    call('POST', 'users', { name, password, exists }).then(() => `The password of ${name} is set.`)
+    call('POST', 'users', { name, password, exists: known?.isStored ?? false }).then(
+      () => `The password of ${name} is set.`,
+    )
   return (
     <ActionDialog title={SET_PASSWORD} confirm="Set password" run={run}>
       <Input label="Name" name="name" required onChange={setName} />
@@ -158,8 +162,8 @@ function SetPassword({ users }: { users: readonly User[] }) {
         <OldLogins />
       ) : (
         <p class="muted">
-          Users from --sasl or a JAAS configuration are not listed. If one has this name, this password replaces its
-          password for SCRAM.
+          {isInBroker ? 'Users of PLAIN' : 'Users from --sasl or a JAAS configuration'} are not listed. If one has this
+          name, it logs in with this password for SCRAM.
         </p>
       )}
       {!exists && acls > 0 && (
@@ -186,10 +190,14 @@ function Users() {
             label="Users"
             rows={users}
             keyOf={({ name }) => name}
-            empty="There are no SCRAM users. Users from --sasl or from a JAAS configuration are not listed here."
+            empty="There are no SCRAM users. Users of PLAIN are not listed here."
             columns={[
               { name: 'Name', style: 'name', cell: ({ name }) => name },
-              { name: 'Mechanisms', style: 'fill', cell: ({ mechanisms }) => mechanisms.join(', ') },
+              {
+                name: 'Mechanisms',
+                style: 'fill',
+                cell: ({ mechanisms, isStored }) => mechanisms.join(', ') + (isStored ? '' : ', from --sasl'),
+              },
               removal(
                 ({ name }) => `user ${name}`,
                 ({ name }) => withQuery('users', { name }),
