@@ -3,9 +3,9 @@
 FROM node:26-bookworm-slim AS build
 WORKDIR /src
 COPY package.json package-lock.json ./
+COPY bin bin
 COPY scripts scripts
 RUN node scripts/first-use.js
-COPY bin bin
 COPY protocol protocol
 COPY src src
 # The second command stores bytecode that spares each tool the parsing of all commands.
@@ -16,7 +16,7 @@ FROM node:26-bookworm-slim
 RUN apt-get update && apt-get install -y --no-install-recommends curl netcat-openbsd procps wget && rm -rf /var/lib/apt/lists/*
 WORKDIR /opt/odradek
 COPY package.json package-lock.json ./
-# Installs the packages that are not in the bundle: prebuilt codecs, checksums and file locks for this platform.
+# Installs the packages that are not in the bundle: prebuilt codecs and calls of the C library for this platform.
 RUN npm ci --omit=dev --ignore-scripts --no-audit --no-fund && rm -rf /root/.npm
 COPY docker docker
 RUN docker/install
