@@ -109,6 +109,8 @@ warning(
     if (IS_VERSION_2)
       assert(errorNames(await eventually('the stream ends', () => seen.error)).includes('REBALANCE_IN_PROGRESS'))
     else {
+      // The second member may get its partition before the first has fetched that record.
+      read(await joined)
       await broker.waitForNoLag('readers')
       assert.equal(seen.error, undefined)
     }

@@ -124,7 +124,8 @@ scenario(
     const plot = page.locator('.plot')
     await plot.locator('polyline').first().waitFor({ state: 'attached' })
     const firstX = async () => Number.parseFloat(await plot.locator('polyline').first().getAttribute('points'))
-    assert((await firstX()) < 90, 'the line begins before the page was loaded')
+    // The past comes with a request of its own. The page's own samples would need 6 seconds to reach that far.
+    await eventually('the line begins before the page was loaded', async () => (await firstX()) < 90, 5500)
     await plot.locator('svg').hover()
     await sees(/^at \d\d:\d\d:\d\d$/, plot)
     tab.assertNoFaults()
