@@ -111,6 +111,8 @@ export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRe
       let topicId = topic.id
       // The other nodes may not have read the last ids before a deletion.
       options.components()!.loader.subscribe(() => {
+        // A node that is stopping still applies metadata.
+        if (options.components() === undefined) return
         const former = topicId
         topicId = topic.id
         if (topic.isShared && ![undefined, topicId, expectedToGo].includes(former)) refresh()
