@@ -21,7 +21,8 @@ const fileOfSystemd = (): string[] => [
 const development: Start = (site) => {
   const machine = site.machine(1)
   const args = ['start', '--host', 'kafka1', '--data-dir', machine.local('/var/lib/odradek')]
-  return machine.node.start({ ...ODRADEK, start: (_, prefix) => new Program({ args, prefix }) })
+  // A development broker has no file, and formats its directory by itself.
+  return machine.node.start({ ...ODRADEK, async format() {}, start: (_, prefix) => new Program({ args, prefix }) })
 }
 
 const oneNode: Start = (site) => {
