@@ -55,6 +55,11 @@ export class Registry {
     return this.#store.heldBytes
   }
 
+  /** Reads the new records of `_schemas`. Rejects if its leader does not answer. */
+  update(): Promise<void> {
+    return this.#store.update()
+  }
+
   /** Reads `_schemas`, and writes the taken ids that it lacks. Rejects with a RegistryError if that fails. */
   publishIds(): Promise<void> {
     return this.#store.publishIds()

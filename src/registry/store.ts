@@ -139,6 +139,10 @@ export class Store {
     return this.#changes.run('all', () => this.#write(write))
   }
 
+  update(): Promise<void> {
+    return this.#copy.update()
+  }
+
   /** Writes the taken ids that `_schemas` lacks, as each change does too. @throws RegistryError */
   async publishIds(): Promise<void> {
     // A write that cannot read the topic would hold up the changes of clients.

@@ -1,6 +1,6 @@
 // An id that a stored record or a running client may carry is never given to another schema.
 import { equal, match } from 'node:assert'
-import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { globSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as fc from 'fast-check'
 import t, { type Test } from 'tap'
@@ -148,6 +148,17 @@ t.test('when _schemas is deleted in a cluster, each node tells the others its id
   await deleteSchemasTopic(cluster)
   const records = () => cluster.messages('_schemas').catch(() => [])
   await until(async () => (await records()).some(({ key }) => key!.includes('odradek.taken.ids')))
+  t.match(await at(3).register('b', STOCK), { id: 2 })
+})
+
+t.test('a node that has served no request knows the ids of a node that is down when _schemas is deleted', async (t) => {
+  const dataDir = newDir()
+  await using cluster = await startCluster({ dataDir, brokers: 4, schemaRegistry: true, logLevel: 'error' })
+  const at = (node: number) => registryAt(cluster.node(node).schemaRegistryUrl!)
+  await at(2).register('a', PAYMENT)
+  await until(() => globSync(join(dataDir, '**/schema-ids.jsonl')).length === 4)
+  await cluster.node(2).stop()
+  await deleteSchemasTopic(cluster)
   t.match(await at(3).register('b', STOCK), { id: 2 })
 })
 

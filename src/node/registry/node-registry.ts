@@ -12,6 +12,7 @@ import { Registry } from '../../registry/registry.ts'
 import type { StartSchema } from '../../registry/schema-files.ts'
 import { ConfigError } from '../config/config.ts'
 import type { NodeTls } from '../tls.ts'
+import { IdExchange } from './id-exchange.ts'
 import { schemaThread } from './schema-thread.ts'
 import { NodeSchemasTopic, type SchemasTopicOptions } from './schemas-topic.ts'
 
@@ -86,8 +87,7 @@ export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRe
   const key = 'odradek.schema.registry.listener'
   const at = parseHttpAddress(live.values[key]!)!
   const server = await openHttpServer({ at, key, tls, tables: [registry.table] })
-  const refresh = () => void registry.publishIds().catch(() => {})
-  let expectedToGo: string | undefined
+  const exchange = new IdExchange(registry, topic, system.timers)
   return {
     url: httpUrl(server.address),
     lookup: registry.lookup,
@@ -107,22 +107,15 @@ export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRe
     importAll: (imported) => registry.importAll(imported),
     publishIds: () => registry.publishIds(),
     load() {
-      refresh()
-      let topicId = topic.id
-      // The other nodes may not have read the last ids before a deletion.
-      options.components()!.loader.subscribe(() => {
-        // A node that is stopping still applies metadata.
-        if (options.components() === undefined) return
-        const former = topicId
-        topicId = topic.id
-        if (topic.isShared && ![undefined, topicId, expectedToGo].includes(former)) refresh()
-      })
+      exchange.start()
+      options.components()!.loader.subscribe(() => exchange.onMetadata())
     },
     expectDeletion() {
-      expectedToGo = topic.id
+      exchange.expectDeletion()
       registry.expectDeletion()
     },
     close() {
+      exchange.stop()
       registry.close()
       topic.close()
       return server.close()

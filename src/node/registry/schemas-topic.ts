@@ -66,6 +66,15 @@ export class NodeSchemasTopic implements SchemasTopic {
     return leads && isOnlyReplica && partition.knowsLatest ? partition.highWatermark : undefined
   }
 
+  /** The high watermark of this node's replica, if it has one. */
+  get replicaEnd(): number | undefined {
+    return this.#broker.replicas.partition(SCHEMAS_TOPIC, 0)?.highWatermark
+  }
+
+  get isNodeRunning(): boolean {
+    return this.#options.components() !== undefined
+  }
+
   get isShared(): boolean {
     return this.#image.cluster.brokers.size > 1
   }
