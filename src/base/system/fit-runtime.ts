@@ -1,5 +1,6 @@
 import { defaultOldSpaceBytes } from './heap.ts'
 import { callLibc, hasLibc, usesMusl } from './libc.ts'
+import { isNode } from './runtime.ts'
 import { limitYoungGeneration } from './young-generation.ts'
 
 /** Below this much memory, the process trades speed for space. */
@@ -12,7 +13,7 @@ const AMPLE_BYTES = 8 * LITTLE_BYTES
  * This affects the whole process, so the library must not call it.
  */
 export function fitRuntime(memoryBytes: number): void {
-  if ('bun' in process.versions || 'deno' in process.versions) return
+  if (!isNode()) return
   const flags = flagsFor(memoryBytes)
   if (flags.length > 0) {
     // bin/load-program.js stores the compile cache now, while it still fits the flags of the next start.

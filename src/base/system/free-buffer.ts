@@ -1,3 +1,5 @@
+import { isNode } from './runtime.ts'
+
 let isAllowed = false
 
 /**
@@ -5,7 +7,7 @@ let isAllowed = false
  * HTTP clients of Bun and Deno.
  */
 export function allowFreeingBuffers(): void {
-  isAllowed = !('bun' in process.versions || 'deno' in process.versions)
+  isAllowed = isNode()
 }
 
 /** Frees the memory of a buffer now, unless it is a part of a larger one. The buffer becomes empty. */

@@ -1,6 +1,7 @@
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import { usesMusl } from './libc.ts'
+import { isNode } from './runtime.ts'
 
 interface Binding {
   /** Locks a range of a file without waiting. Throws an error with the code EAGAIN if another process has the lock. */
@@ -46,7 +47,7 @@ export function tryKernelLock(fd: number): KernelLockResult {
 function loadBinding(): Binding | null {
   // Do not load the native addon on Deno, Bun or musl. The addon needs Node's libuv and, on Linux, glibc. Without them,
   // the addon would still load, but the first call to it would crash the process.
-  if ('deno' in process.versions || 'bun' in process.versions) return null
+  if (!isNode()) return null
   try {
     if (usesMusl()) return null
     const require = createRequire(import.meta.url)

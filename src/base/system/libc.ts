@@ -3,6 +3,7 @@
 import fs from 'node:fs'
 import { createRequire } from 'node:module'
 import { isMainThread } from 'node:worker_threads'
+import { isNode } from './runtime.ts'
 
 interface Binding {
   open(library: { library: string; path: string }): void
@@ -74,7 +75,7 @@ function loadBinding(): Binding | null {
   // Worker threads must not load ffi-rs. The addon has one table of opened libraries for the whole process, and that
   // table is not thread-safe.
   if (process.platform !== 'linux' || !isMainThread) return null
-  if ('deno' in process.versions || 'bun' in process.versions) return null
+  if (!isNode()) return null
   try {
     const name = `@yuuang/ffi-rs-linux-${process.arch}-${usesMusl() ? 'musl' : 'gnu'}`
     const loaded = createRequire(import.meta.url)(name) as Binding

@@ -1,4 +1,5 @@
 import { chosenOldSpaceBytes, hasSemiSpaceFlag } from './heap.ts'
+import { isNode } from './runtime.ts'
 
 /** V8 allows more, which adds tens of MiB to a node that has loaded many partitions. */
 const MAX_SEMI_SPACE_BYTES = 16 * 1024 * 1024
@@ -14,7 +15,7 @@ const PART_OF_MEMORY = 1 / 64
  * so the library must not call it.
  */
 export function limitYoungGeneration(memoryBytes = Number.POSITIVE_INFINITY): void {
-  if (hasSemiSpaceFlag() || 'bun' in process.versions || 'deno' in process.versions) return
+  if (hasSemiSpaceFlag() || !isNode()) return
   const oldBytes = chosenOldSpaceBytes() ?? Number.POSITIVE_INFINITY
   const maxBytes = Math.min(PART_OF_OLD_SPACE * oldBytes, PART_OF_MEMORY * memoryBytes, MAX_SEMI_SPACE_BYTES)
   let v8: typeof import('node:v8') | undefined

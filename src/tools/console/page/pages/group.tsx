@@ -94,7 +94,7 @@ export function GroupPage() {
                     />
                     <Plot
                       id={`read ${id}`}
-                      label="Records committed per second"
+                      label="Offsets committed per second"
                       atMs={loaded.atMs}
                       value={read}
                       past={pastOf('committed')}
