@@ -27,6 +27,9 @@ export const KNOWN = [
   'writes behind a delay, one node, no limit, plain, direct, one start, no event',
   'expiring producers, three processes, no limit, plain, direct, one start, a restart',
   'many producers, three processes, no limit, plain, direct, one start, all stop during writes',
+  'a backfill, three processes, no limit, plain, direct, one start, kill -9 during writes',
+  'erased records, three processes, no limit, plain, direct, one start, kill -9 during writes',
+  'a compacted topic, three processes, no limit, plain, direct, one start, a bit flips',
 ]
 
 /** A row's `needs` names rows of other tables, without which it makes no sense. One with `isOnlyKnown` is never drawn. */

@@ -1,7 +1,7 @@
 // What happens to broker 1 between the two halves of the work. `around` gets the second half as `work`.
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { readdirSync, truncateSync } from 'node:fs'
+import { globSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import net from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as pass } from 'node:timers/promises'
@@ -36,13 +36,12 @@ const restartDuringWrites = (signal) => async (application, work) => {
   await application.allInSync()
 }
 
+const segmentsOf = (cluster) => globSync(join(cluster.dir, 'data-0', 'prices-0', '*.log')).sort()
+
 function emptySegment({ cluster }) {
-  const dir = join(cluster.dir, 'data-0', 'prices-0')
   const meanwhile = () => {
-    const second = readdirSync(dir)
-      .filter((name) => name.endsWith('.log'))
-      .sort()[1]
-    for (const suffix of ['.log', '.index', '.timeindex']) truncateSync(join(dir, second.replace('.log', suffix)))
+    const second = segmentsOf(cluster)[1]
+    for (const suffix of ['.log', '.index', '.timeindex']) truncateSync(second.replace(/\.log$/, suffix))
   }
   return cluster.restart({ meanwhile })
 }
@@ -108,6 +107,28 @@ export const EVENTS = {
       if (told() === 'To accept the loss') await promisify(execFile)(command[0], [...command.slice(1), ...accept])
       application.giveUp('prices')
       await work()
+    },
+  },
+
+  /** The other replicas are intact, so `scrub` must come to find nothing. */
+  'a bit flips': {
+    needs: ['three processes', 'a compacted topic'],
+    isOnlyKnown: true,
+    async around(application, work) {
+      const meanwhile = () => {
+        const [first] = segmentsOf(application.cluster)
+        const bytes = readFileSync(first)
+        bytes[bytes.length >> 1] ^= 1
+        writeFileSync(first, bytes)
+      }
+      await application.cluster.restart({ meanwhile })
+      await application.allInSync()
+      const isIntact = () =>
+        application.odradek('scrub').then(
+          () => true,
+          () => pass(2000),
+        )
+      await Promise.all([work(), eventually('the replica is repaired', isIntact, 60_000)])
     },
   },
 

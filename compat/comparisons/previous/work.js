@@ -12,6 +12,7 @@ const GROUPS_A_HALF = 500
 const SUBJECTS = 20
 const HANDLER_MS = 300
 const DELAY_MS = 3000
+const BACKFILL_AGE_MS = 2 * 24 * 3_600_000
 
 /** Runs `task` for each number below `count`, `width` at a time. After an error, it waits for the other lanes. */
 async function inLanes(count, width, task) {
@@ -49,6 +50,36 @@ export const WORK = {
     topics: { orders: 6 },
     config: { 'producer.id.expiration.ms': 1, 'producer.id.expiration.check.interval.ms': 1000 },
     half: (app) => app.write('orders', 6000, 100, { 'batch.num.messages': 2 }),
+  },
+
+  /** The records are older than a producer's lifetime, and the producer is not. */
+  'a backfill': {
+    topics: { orders: 6 },
+    config: { 'producer.id.expiration.check.interval.ms': 200 },
+    async half(app) {
+      const producer = await app.connect((kafka) => kafka.producer({ idempotent: true, maxInFlightRequests: 1 }))
+      const timestamp = `${Date.now() - BACKFILL_AGE_MS}`
+      for (const round of range(200)) {
+        const messages = app.newKeys(10).map((key) => ({ key, value: 'paid', timestamp, partition: round % 6 }))
+        await producer.send({ topic: 'orders', messages })
+        for (const { key } of messages) app.expect('orders', `${key} 4`, 1)
+      }
+    },
+  },
+
+  /** The log start lies inside a segment. No erased record may return. */
+  'erased records': {
+    topics: { orders: 1 },
+    async half(app, half) {
+      const erased = app.newKeys(500)
+      await app.writeKeys('orders', erased, 100)
+      if (half === 1) return
+      await app.write('orders', 500, 100)
+      const admin = await app.connect((kafka) => kafka.admin())
+      await admin.fetchTopicOffsets('orders')
+      await admin.deleteTopicRecords({ topic: 'orders', partitions: [{ partition: 0, offset: `${erased.length}` }] })
+      for (const key of erased) app.expect('orders', `${key} 100`, 0)
+    },
   },
 
   /** A test ends while its idempotent producer's first batch is delayed. No record may reach the next test. */
