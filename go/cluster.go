@@ -66,6 +66,24 @@ func (b *Broker) ReleaseNode(t testing.TB, id int) {
 	call[any](t, b, "POST /nodes/{id}/release", fields{"id": id})
 }
 
+// Restart stops a single broker, and starts it again with its data and its ports, as docker restart does.
+func (b *Broker) Restart(t testing.TB) {
+	t.Helper()
+	call[any](t, b, "POST /broker/restart", nil)
+}
+
+// Pause makes a single broker stop serving its clients, which stay connected, as docker pause does.
+func (b *Broker) Pause(t testing.TB) {
+	t.Helper()
+	call[any](t, b, "POST /broker/pause", nil)
+}
+
+// Unpause ends the pause. A restart, a reset and the end of a test end it too.
+func (b *Broker) Unpause(t testing.TB) {
+	t.Helper()
+	call[any](t, b, "POST /broker/unpause", nil)
+}
+
 // A Partition has the ids of its leader and of its replicas. Leader is -1 if there is none.
 type Partition struct {
 	Leader      int

@@ -56,6 +56,7 @@ async function bundleAll() {
   writeFileSync('dist/program/THIRD-PARTY-LICENSES.txt', licensesOf(results.map(({ metafile }) => metafile)))
   storeCompileCache()
   writeRunnerEntries()
+  await bundleStandIn()
   writeLibraryEntries()
 }
 
@@ -96,6 +97,20 @@ function bundleThread(name, entryPoint) {
     entryPoints: [entryPoint],
     outfile: `dist/program/${name}-thread.cjs`,
   })
+}
+
+/** Writes `odradek/testcontainers`, which takes `connect` from the package's own entry. */
+async function bundleStandIn() {
+  const folder = 'dist/runners/testcontainers'
+  const library = { path: '../../index.cjs', external: true }
+  await build({
+    ...shared,
+    banner: { js: bundleUrl },
+    plugins: [{ name: 'library', setup: (on) => on.onResolve({ filter: /library\/connect\.ts$/ }, () => library) }],
+    entryPoints: ['src/entry/testcontainers/index.ts'],
+    outfile: `${folder}/index.cjs`,
+  })
+  writeFileSync(`${folder}/index.mjs`, "export * from './index.cjs'\n")
 }
 
 function bundlePackages(file, names) {

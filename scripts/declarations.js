@@ -53,10 +53,12 @@ export function declarations() {
   rmSync('dist/types', { recursive: true, force: true })
   listNames()
   copyTypes('src/index')
+  copyTypes('src/entry/testcontainers/index')
   // Running brokers and clusters are AsyncDisposable, a type that the `lib` setting of most projects does not include.
-  const index = 'dist/types/index.d.cts'
-  writeFileSync(index, `/// <reference lib="esnext.disposable" />\n${readFileSync(index, 'utf8')}`)
+  for (const index of ['dist/types/entry/testcontainers/index.d.cts', 'dist/types/index.d.cts'])
+    writeFileSync(index, `/// <reference lib="esnext.disposable" />\n${readFileSync(index, 'utf8')}`)
   // As with the code, the ES module only passes on what the CommonJS module exports.
   writeFileSync('dist/types/index.d.ts', "export * from './index.cjs'\n")
+  writeFileSync('dist/types/testcontainers.d.ts', "export * from './entry/testcontainers/index.cjs'\n")
   rmSync(EMITTED, { recursive: true })
 }

@@ -2,6 +2,7 @@
 export type { Fault, FaultOptions, Faults, HitOptions } from './api/faults/fault.ts'
 export type { ApiName, ErrorName } from './api/faults/names.ts'
 export type { LogLevel } from './base/logger.ts'
+export type { Duration, Time } from './base/temporal.ts'
 export type { Running } from './entry/library/common.ts'
 export { connect } from './entry/library/connect.ts'
 export { ConfigError, DiskError, NetworkError, WaitTimeout } from './entry/library/errors.ts'

@@ -55,6 +55,12 @@ class AsyncFault:
         self.hit = _awaitable(fault.hit)
         self.remove = _awaitable(fault.remove)
 
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.remove()
+
 
 def _adding_fault[**Arguments](add: Callable[Arguments, Fault]) -> Callable[Arguments, Coroutine[Any, Any, AsyncFault]]:
     @wraps(add)
@@ -112,6 +118,9 @@ class AsyncControls:
         self.processed = _awaitable(controls.processed)
         self.clear = _awaitable(controls.clear)
         self.reset = _awaitable(controls.reset)
+        self.restart = _awaitable(controls.restart)
+        self.pause = _awaitable(controls.pause)
+        self.unpause = _awaitable(controls.unpause)
         self.snapshot = _awaitable(controls.snapshot)
         self.restore = _awaitable(controls.restore)
 

@@ -43,6 +43,12 @@ class Fault:
     def __repr__(self) -> str:
         return f"<Fault {self.id}: {self.description}>"
 
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.remove()
+
     @property
     def hits(self) -> int:
         """Number of requests that the fault has hit."""
@@ -390,6 +396,18 @@ class Controls:
         With `nodes`, it first heals and starts all nodes of a cluster.
         """
         self._http.post("reset", nodes=nodes or None)
+
+    def restart(self) -> None:
+        """Stops a single broker, and starts it again with its data and its ports, as `docker restart` does."""
+        self._http.post("broker", "restart")
+
+    def pause(self) -> None:
+        """Makes a single broker stop serving its clients, which stay connected, as `docker pause` does."""
+        self._http.post("broker", "pause")
+
+    def unpause(self) -> None:
+        """Ends the pause. `restart`, `clear`, `reset`, `restore` and the end of a test end it too."""
+        self._http.post("broker", "unpause")
 
     def snapshot(self, name: str = "default") -> None:
         """Keeps topics, committed records and group offsets in memory."""

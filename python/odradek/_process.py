@@ -3,7 +3,7 @@ import os
 import subprocess
 import sys
 import threading
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from typing import Any
 
@@ -16,12 +16,16 @@ START_SECONDS = 120
 STOP_SECONDS = 45
 
 
+def child_environment(variables: Mapping[str, str]) -> dict[str, str]:
+    # These variables are meant for the application under test, or for another broker.
+    inherited = {name: value for name, value in os.environ.items() if not name.startswith(("KAFKA_", "ODRADEK_"))}
+    return environment({**inherited, **variables})
+
+
 class OwnedProcess:
     """Runs `odradek --owned`, which ends when its standard input closes: also when this process is killed."""
 
-    def __init__(self, flags: Iterable[str]) -> None:
-        # These variables are meant for the application under test, or for another broker.
-        inherited = {name: value for name, value in os.environ.items() if not name.startswith(("KAFKA_", "ODRADEK_"))}
+    def __init__(self, flags: Iterable[str], variables: Mapping[str, str] = {}, timeout: float = START_SECONDS) -> None:
         self._process = subprocess.Popen(
             [*program(), "start", "--owned", *flags],
             stdin=subprocess.PIPE,
@@ -29,7 +33,7 @@ class OwnedProcess:
             stderr=subprocess.PIPE,
             encoding="utf-8",
             errors="replace",
-            env=environment(inherited),
+            env=child_environment(variables),
             # Ctrl+C in a debugger must not stop the broker.
             start_new_session=True,
         )
@@ -37,7 +41,7 @@ class OwnedProcess:
         self._log_reader = threading.Thread(target=self._read_log, name="odradek log", daemon=True)
         self._log_reader.start()
         try:
-            self.ready = self._read_ready_line()
+            self.ready = self._read_ready_line(timeout)
         except BaseException:
             self.stop()
             raise
@@ -62,8 +66,8 @@ class OwnedProcess:
         for pipe in (self._process.stdin, self._process.stdout, self._process.stderr):
             pipe.close()
 
-    def _read_ready_line(self) -> dict[str, Any]:
-        limit = threading.Timer(START_SECONDS, self._process.kill)
+    def _read_ready_line(self, timeout: float) -> dict[str, Any]:
+        limit = threading.Timer(timeout, self._process.kill)
         limit.start()
         try:
             for line in self._process.stdout:
@@ -71,7 +75,7 @@ class OwnedProcess:
                 if line.startswith('{"bootstrap":'):
                     return json.loads(line)
             code = self._process.wait()
-            cause = f"was not ready after {START_SECONDS} s" if limit.finished.wait(0.1) else f"ended with code {code}"
+            cause = f"was not ready after {timeout} s" if limit.finished.wait(0.1) else f"ended with code {code}"
         finally:
             limit.cancel()
         self._log_reader.join()

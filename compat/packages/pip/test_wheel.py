@@ -19,6 +19,7 @@ import pytest
 from confluent_kafka import Consumer, Producer
 from freezegun import freeze_time
 from odradek._http import Http
+from odradek.testcontainers import KafkaContainer
 
 COMMAND = Path(sys.executable).with_name("odradek")
 called = set()
@@ -336,6 +337,39 @@ def test_a_cancelled_use_frees_the_broker(odradek_broker):
             assert await aio.messages("orders") == []
 
     asyncio.run(main(odradek_broker.aio))
+
+
+def test_a_with_block_removes_its_fault(odradek_broker):
+    with odradek_broker.faults.disconnect("Produce") as fault:
+        assert [one.id for one in odradek_broker.faults.list()] == [fault.id]
+    assert odradek_broker.faults.list() == []
+
+
+def test_a_kafka_container_keeps_its_port_and_data_over_a_pause_and_a_restart():
+    with KafkaContainer().with_kraft().with_env("KAFKA_NUM_PARTITIONS", 3) as kafka:
+        address = kafka.get_bootstrap_server()
+        assert address == f"{kafka.get_container_host_ip()}:{kafka.get_exposed_port(9093)}"
+        created = kafka.exec("kafka-topics --bootstrap-server localhost:9092 --create --topic orders")
+        assert created == (0, b"Created topic orders.\n")
+        producer = Producer({"bootstrap.servers": address, "log_level": 0})
+        kafka.get_wrapped_container().pause()
+        producer.produce("orders", "a", partition=2)
+        assert producer.flush(0.2) == 1
+        kafka.get_wrapped_container().unpause()
+        assert producer.flush(60) == 0
+        kafka.get_wrapped_container().restart()
+        producer.produce("orders", "b", partition=2)
+        assert producer.flush(60) == 0
+        assert [message.value for message in kafka.controls.messages("orders")] == ["a", "b"]
+
+
+def test_a_kafka_container_refuses_by_name_what_needs_a_container():
+    with pytest.raises(odradek.OdradekError, match=r"refuses with_network\(\)"):
+        KafkaContainer().with_network(None)
+    with pytest.raises(odradek.OdradekError, match="refuses the argument security_protocol"):
+        KafkaContainer(security_protocol="SASL_PLAINTEXT")
+    with pytest.raises(odradek.StartError, match="cannot set KAFKA_LISTENERS"):
+        KafkaContainer().with_env("KAFKA_LISTENERS", "PLAINTEXT://:0").start()
 
 
 def test_the_tests_above_have_called_every_route(odradek_broker):

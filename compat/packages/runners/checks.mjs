@@ -70,6 +70,11 @@ const CHECKS = [
   ['Mocha: fake timers', [], [...MOCHA, 'mocha.spec.js']],
   ['node:test: a broker for a file', ['orders.test.mjs'], ['--test', 'orders.test.mjs']],
   ['node:test: a shared broker', ['suite/shared.test.mjs'], RUN_SHARED],
+  [
+    'node:test: the stand-in for Testcontainers',
+    ['suite/testcontainers.test.mjs'],
+    ['--test', 'testcontainers.test.mjs'],
+  ],
   ['node:test: a cluster', ['suite/cluster.test.mjs'], ['--test', 'cluster.test.mjs']],
   ...['kafkajs', 'confluent-kafka'].map((library) => [
     `node:test: killed nodes, and a service on ${library}`,

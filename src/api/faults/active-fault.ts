@@ -198,6 +198,10 @@ export class ActiveFault implements Fault {
     return `${awaited}; ${missed} ${this.#api} requests did not match it, the last request was of client ${this.#lastClientId}`
   }
 
+  [Symbol.dispose](): void {
+    this.remove()
+  }
+
   remove(): void {
     this.#hasEnded = true
     this.#onEnd(this)

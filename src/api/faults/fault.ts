@@ -1,3 +1,4 @@
+import type { Duration } from '../../base/temporal.ts'
 import type { TopicName } from '../../base/topic-name.ts'
 import type { CheckedName } from './checked-name.ts'
 import type { ApiName, ErrorName } from './names.ts'
@@ -7,7 +8,7 @@ export interface HitOptions {
    * The timeout for `Fault.hit(n)`, which waits until the fault has affected n requests. The promise rejects when the
    * timeout expires. The default is the option `waitTimeoutMs`, and without that there is no timeout.
    */
-  readonly timeoutMs?: number
+  readonly timeoutMs?: Duration
 }
 
 export interface FaultOptions {
@@ -32,8 +33,8 @@ export interface FaultOptions {
   readonly handled?: boolean
 }
 
-/** A fault that is in effect until it is removed or has affected `times` requests. */
-export interface Fault {
+/** A fault that is in effect until it is removed or has affected `times` requests. `using` removes it too. */
+export interface Fault extends Disposable {
   /** The number that identifies the fault in the HTTP API that controls faults. */
   readonly id: number
   /** A description of the fault, such as `Produce: NOT_ENOUGH_REPLICAS for topic orders`. */
@@ -61,7 +62,7 @@ export interface Faults {
    * Delays the requests of an API by `delayMs` before they are handled. A connection's later writes to the same
    * partition wait behind a delayed Produce request.
    */
-  delay<Api extends string>(api: CheckedName<Api, ApiName>, delayMs: number, options?: FaultOptions): Fault
+  delay<Api extends string>(api: CheckedName<Api, ApiName>, delayMs: Duration, options?: FaultOptions): Fault
   /** When a request of this API arrives, makes the broker close the client's connection instead of responding. */
   disconnect<Api extends string>(api: CheckedName<Api, ApiName>, options?: FaultOptions): Fault
   /** Returns the faults that are in effect. */

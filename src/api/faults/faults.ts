@@ -1,6 +1,7 @@
 import { API_TABLE } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { nearestName } from '../../base/nearest-name.ts'
+import { type Duration, fromTemporal } from '../../base/temporal.ts'
 import { type Named, withTopicNames } from '../../base/topic-name.ts'
 import { noSuch } from '../../base/words.ts'
 import { CloseConnection, type Handler, type RequestContext } from '../handler.ts'
@@ -68,7 +69,8 @@ export class InjectedFaults implements Faults {
     return this.#add(api, { kind: 'error', code }, `${error}`, options)
   }
 
-  delay(api: string, delayMs: number, options: FaultOptions = {}): Fault {
+  delay(api: string, delay: Duration, options: FaultOptions = {}): Fault {
+    const delayMs = fromTemporal('the delay', 'duration', delay)
     if (!(Number.isFinite(delayMs) && delayMs >= 0))
       throw new RangeError(`a delay must be a number of milliseconds, 0 or more, got ${delayMs}`)
     return this.#add(api, { kind: 'delay', delayMs }, `delayed by ${delayMs} ms`, options)

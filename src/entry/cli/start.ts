@@ -147,6 +147,7 @@ export const START_OPTIONS = {
     type: 'string',
     describe: 'directory for the files of --tls and --sasl, which keeps the CA [default: a temporary directory]',
   },
+  'stand-in': { type: 'string', hidden: true },
   child: { type: 'boolean', hidden: true },
   'beside-command': { type: 'boolean', hidden: true },
   metrics: {
@@ -217,6 +218,7 @@ export async function processOptions(args: StartArguments): Promise<ProcessOptio
     isBesideCommand: args.besideCommand === true,
     environment: { ...environment, ...(args.besideCommand ? await brokerVariables() : process.env) },
     flags: {
+      ...(args.standIn !== undefined && (await import('./stand-in.ts')).standInSettings(args.standIn, process.env)),
       ...settings(args.set ?? []),
       ...given(args.profile, PROFILE_KEY),
       ...(args.breakpoints && { 'odradek.breakpoints': 'on' }),
@@ -298,6 +300,10 @@ async function startTopics(args: StartArguments): Promise<TopicToCreate[]> {
     }
   for (const pair of seeds) {
     const [, name, file] = /^([^=:]+)=(.+)$/s.exec(pair) ?? []
+    if (/^\d+$/.test(pair))
+      throw new CommandError(
+        `--seed ${pair}: a number chooses the failures of odradek chaos. Here --seed gives a topic its first records: write it as topic=file.`,
+      )
     if (name === undefined)
       throw new CommandError(`--seed ${pair}: write it as topic=file, such as orders=orders.jsonl.`)
     const { seededTopic } = await import('../../tools/initial-data/seeds.ts')

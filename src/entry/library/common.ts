@@ -1,4 +1,5 @@
 import type { LogLevel } from '../../base/logger.ts'
+import type { Duration } from '../../base/temporal.ts'
 import type { TestControls } from '../../tools/controls/controls.ts'
 import type { Formats } from '../../tools/records/format-types.ts'
 import type {
@@ -92,7 +93,7 @@ export interface CommonOptions {
    */
   logLevel?: LogLevel
   /** The time limit in milliseconds of each wait without `timeoutMs`, such as `waitForIdle`. Default 10,000. */
-  waitTimeoutMs?: number
+  waitTimeoutMs?: Duration
 }
 
 export const COMMON_OPTIONS: readonly (keyof CommonOptions)[] = [

@@ -1,4 +1,5 @@
 import { isObject } from '../../base/json/value.ts'
+import { type Duration, fromTemporal } from '../../base/temporal.ts'
 import { withTopicNames } from '../../base/topic-name.ts'
 import { withCallSite, withCallSites } from '../../tools/controls/call-site.ts'
 import { isTestContext } from '../../tools/controls/clear.ts'
@@ -44,7 +45,8 @@ export function connect(
     faults: faultControls(route),
     clock: {
       now: async () => (await route('GET /clock')()).now,
-      advance: async (duration, given) => void (await route('POST /clock')(durationText(duration), given)),
+      advance: async (duration, given) =>
+        void (await route('POST /clock')(durationText('the duration', duration), given)),
     },
     activity: {
       events: route('GET /events'),
@@ -74,11 +76,14 @@ export function connect(
       route('POST /chaos')({
         ...given,
         feed: Array.isArray(given.feed) ? given.feed.map(withTopicNames) : given.feed,
-        duration: durationText(given.duration),
-        patience: durationText(given.patience),
+        duration: durationText('duration', given.duration),
+        patience: durationText('patience', given.patience),
       }),
     verdict: route('GET /verdict'),
     processed: (records) => route('POST /processed')(Array.isArray(records) ? records.map(withTopicNames) : records),
+    restart: () => route('POST /broker/restart')(),
+    pause: () => route('POST /broker/pause')(),
+    unpause: () => route('POST /broker/unpause')(),
     nodes: route('GET /nodes'),
     node: (id) => ({
       kill: () => route('POST /nodes/{id}/kill')(id),
@@ -92,8 +97,10 @@ export function connect(
   }
 }
 
-const durationText = (duration: string | number | undefined): string | undefined =>
-  typeof duration === 'number' ? `${duration}ms` : duration
+function durationText(name: string, given: string | Duration | undefined): string | undefined {
+  const duration = fromTemporal(name, 'duration', given)
+  return typeof duration === 'number' ? `${duration}ms` : duration
+}
 
 function faultControls(route: Routes): RemoteControls['faults'] {
   const faultOf = ({ id, description }: RemoteFault): RemoteFault => ({
@@ -106,6 +113,9 @@ function faultControls(route: Routes): RemoteControls['faults'] {
         isObject(times) ? { ...(times as object), hits: 1 } : { ...(options as object), hits: times },
       )),
     remove: async () => void (await route('DELETE /faults/{id}')(id)),
+    [Symbol.asyncDispose]() {
+      return this.remove()
+    },
   })
   const add = async (api: string, fields: object): Promise<RemoteFault> =>
     faultOf(await route('POST /faults')(api, fields))

@@ -1,6 +1,7 @@
 import { KAFKA_RELEASES } from '../../../protocol/kafka-releases.ts'
 import { LOG_LEVELS, type Logger } from '../../base/logger.ts'
 import { createLogger } from '../../base/system/logger.ts'
+import { fromTemporal } from '../../base/temporal.ts'
 import { BREAKPOINTS_KEY } from '../../clients/breakpoints.ts'
 import { httpUrl } from '../../http/address.ts'
 import { ConfigError } from '../../node/config/config-sources.ts'
@@ -25,8 +26,8 @@ export async function commonSetup(options: CommonOptions) {
   refuseFakedTicks()
   const { config = {}, logLevel = 'error' } = options
   checkLogLevel(logLevel)
-  const { waitTimeoutMs = 1 } = options
-  if (!(typeof waitTimeoutMs === 'number' && waitTimeoutMs > 0))
+  const waitTimeoutMs = fromTemporal('waitTimeoutMs', 'duration', options.waitTimeoutMs)
+  if (waitTimeoutMs !== undefined && !(typeof waitTimeoutMs === 'number' && waitTimeoutMs > 0))
     throw new ConfigError(`waitTimeoutMs must be a number of milliseconds above 0; got ${waitTimeoutMs}`)
   const registry = await registryOf(options.schemaRegistry, config)
   const flags = {
@@ -40,7 +41,7 @@ export async function commonSetup(options: CommonOptions) {
     ...consoleSetting(options.console, config),
   }
   const backup = await maybeOpenBackup(options.load, restoreOf(options.restore), { flags })
-  return { flags, schemas: registry?.schemas, backup, ...(await topicsOf(options)), logLevel }
+  return { flags, schemas: registry?.schemas, backup, ...(await topicsOf(options)), logLevel, waitTimeoutMs }
 }
 
 /** Returns the topics to create, and what they hold. */

@@ -1,4 +1,5 @@
 import { nearestName } from '../../base/nearest-name.ts'
+import { fromTemporal } from '../../base/temporal.ts'
 import { ConfigError } from '../../node/config/config-sources.ts'
 import type { Config } from './option-types.ts'
 
@@ -15,7 +16,8 @@ export function checkOptions(owner: string, options: object, known: readonly str
 /** Converts config values to strings. Throws a ConfigError for a value that is not a string, a number or a boolean. */
 export function configTexts(owner: string, config: Config): Record<string, string> {
   const texts: Record<string, string> = {}
-  for (const [key, value] of Object.entries(config)) {
+  for (const [key, given] of Object.entries(config)) {
+    const value = key.endsWith('.ms') ? fromTemporal(key, 'duration', given) : given
     if (value === undefined) continue
     if (!['string', 'number', 'boolean'].includes(typeof value))
       throw new ConfigError(`${owner}: ${key} must be a string, a number or a boolean`)

@@ -5,8 +5,13 @@ import type { TopicDefinition } from '../../tools/controls/topic-definition.ts'
 // Do not import the broker's internal config types here. This file's types are published, and everything they import
 // would have to be published too.
 
-/** Configuration values, keyed by their Kafka config names. Numbers and booleans are converted to text. */
-export type Config = Readonly<Record<string, string | number | boolean>>
+import type { Duration } from '../../base/temporal.ts'
+
+/**
+ * Configuration values, keyed by their Kafka config names. Numbers and booleans are converted to text. A key that
+ * ends with `.ms` also takes a `Temporal.Duration`.
+ */
+export type Config = Readonly<Record<string, string | boolean | Duration>>
 
 /** The settings for TLS. The certificates are generated when the broker starts. */
 export interface TlsOptions {

@@ -3,8 +3,9 @@
 import type { CheckedName } from '../../api/faults/checked-name.ts'
 import type { FaultOptions, HitOptions } from '../../api/faults/fault.ts'
 import type { ApiName, ErrorName } from '../../api/faults/names.ts'
+import type { Duration } from '../../base/temporal.ts'
 import type { ChaosControls } from '../../tools/chaos/controls.ts'
-import type { Activity, RunningNode, TestClock, TestControls } from '../../tools/controls/controls.ts'
+import type { Activity, BrokerControls, RunningNode, TestClock, TestControls } from '../../tools/controls/controls.ts'
 import type {
   BeginTestOptions,
   EndTestOptions,
@@ -21,7 +22,8 @@ export interface ConnectOptions {
   readonly token?: string | undefined
 }
 
-export interface RemoteFault {
+/** `await using` removes it. */
+export interface RemoteFault extends AsyncDisposable {
   readonly id: number
   readonly description: string
   /** Resolves with the number of requests affected so far. */
@@ -40,7 +42,7 @@ export interface RemoteFaults {
   ): Promise<RemoteFault>
   delay<Api extends string>(
     api: CheckedName<Api, ApiName>,
-    delayMs: number,
+    delayMs: Duration,
     options?: FaultOptions,
   ): Promise<RemoteFault>
   disconnect<Api extends string>(api: CheckedName<Api, ApiName>, options?: FaultOptions): Promise<RemoteFault>
@@ -56,7 +58,10 @@ export interface NodeState extends Pick<RunningNode, 'id' | 'roles' | 'port' | '
 }
 
 /** The controls of a broker or cluster in another process. Whatever asks that process returns a promise. */
-export interface RemoteControls extends Omit<TestControls, 'faults' | 'clock' | 'activity'>, ChaosControls {
+export interface RemoteControls
+  extends Omit<TestControls, 'faults' | 'clock' | 'activity'>,
+    ChaosControls,
+    BrokerControls {
   readonly faults: RemoteFaults
   readonly clock: Pick<TestClock, 'advance'> & { now(): Promise<Date> }
   readonly activity: Pick<Activity, 'events'> & {

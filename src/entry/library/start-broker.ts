@@ -6,6 +6,7 @@ import { formatHostPort } from '../../net/listener.ts'
 import { setUp } from '../../node/config/options.ts'
 import { awaitDataDirs } from '../../node/storage/data-dirs.ts'
 import { maybeOpenConsole, type OpenConsole } from '../../tools/console/open.ts'
+import type { BrokerControls } from '../../tools/controls/controls.ts'
 import { instrumentedNode } from '../../tools/controls/instrumented-node.ts'
 import { COMMON_OPTIONS, type CommonOptions, type Given, type Giving, type Running } from './common.ts'
 import { commonSetup, controlsUrlOf, securityOf, warnOnce } from './library-options.ts'
@@ -21,7 +22,7 @@ export interface BrokerOptions extends CommonOptions {
 const OPTIONS = [...COMMON_OPTIONS, 'host', 'nodeId']
 
 /** A handle to a broker that runs in this process. */
-export interface RunningBroker extends Running {
+export interface RunningBroker extends Running, BrokerControls {
   readonly port: number
   readonly nodeId: number
 }
@@ -40,7 +41,7 @@ export function startBroker(options?: BrokerOptions): Promise<RunningBroker>
 export function startBroker(options?: BrokerOptions): Promise<RunningBroker>
 export async function startBroker(options: BrokerOptions = {}): Promise<RunningBroker> {
   checkOptions('startBroker', options, OPTIONS)
-  const { flags, schemas, backup, topics, formats, logLevel } = await commonSetup(options)
+  const { flags, schemas, backup, topics, formats, logLevel, waitTimeoutMs } = await commonSetup(options)
   const { host, dataDir, config = {}, nodeId } = options
   const port = options.port ?? (host === undefined && config.listeners !== undefined ? undefined : 0)
   const security = await securityOf(
@@ -67,7 +68,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
   const instrumented = instrumentedNode(
     createSystem(setup.config.values),
     { ...withLoopbackAddress(setup), backup, formats },
-    { logger, warnings, waitTimeoutMs: options.waitTimeoutMs, onFatal },
+    { logger, warnings, waitTimeoutMs, onFatal },
   )
   const { node: broker, controls } = instrumented
   const removeData = async () => {
@@ -77,7 +78,12 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
   try {
     await awaitDataDirs(setup.dataDirs, logger)
     await broker.start()
-    webConsole = await maybeOpenConsole(setup.config.values, () => [broker], { controls, members: undefined }, formats)
+    webConsole = await maybeOpenConsole(
+      setup.config.values,
+      () => [instrumented.node],
+      { controls, members: undefined },
+      formats,
+    )
   } catch (error) {
     await instrumented.stop()
     await removeData()
@@ -102,6 +108,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
     schemaRegistryUrl: broker.registry?.url,
     consoleUrl: webConsole?.url,
     ...controls,
+    ...instrumented.brokerControls,
     stop,
     [Symbol.asyncDispose]: stop,
   }

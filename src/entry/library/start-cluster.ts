@@ -46,7 +46,15 @@ export function startCluster(options?: ClusterOptions): Promise<RunningCluster>
 export function startCluster(options?: ClusterOptions): Promise<RunningCluster>
 export async function startCluster(options: ClusterOptions = {}): Promise<RunningCluster> {
   checkOptions('startCluster', options, OPTIONS)
-  const { flags: given, schemas, backup, topics: creating, formats, logLevel } = await commonSetup(options)
+  const {
+    flags: given,
+    schemas,
+    backup,
+    topics: creating,
+    formats,
+    logLevel,
+    waitTimeoutMs,
+  } = await commonSetup(options)
   const { brokers = 3, controllers = 0, port = 0, racks } = options
   const flags = { ...TEST_TIMES, ...given }
   const security = await securityOf({ ...options, isCluster: true }, { flags })
@@ -66,7 +74,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     backup,
     formats,
     controlsLogger: warningLogger,
-    waitTimeoutMs: options.waitTimeoutMs,
+    waitTimeoutMs,
     advertisesAddress: true,
     ...(racks === undefined ? {} : { racks }),
   }

@@ -79,7 +79,7 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   refuseNewCluster(options, setup)
   const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
   for (const warning of setup.config.warnings) logger.warn(warning)
-  const { node, openConsole } = await runNode(
+  const { node, nodes, openConsole } = await runNode(
     setup,
     logger,
     end,
@@ -91,7 +91,7 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   warnOfOtherTopics(node, setup.topics, logger)
   const addresses = nodeAddresses(node, setup.config.values, await openConsole())
   const config = setup.config.values
-  attend({ nodes: () => [node], addresses: [addresses], hasOthers, config, options, logger, end })
+  attend({ nodes, addresses: [addresses], hasOthers, config, options, logger, end })
   if (options.owned) reportReady(node.clusterId, [addresses], options)
   else announce(banner(node, addresses, { ...setup, clientDir: options.clientDir }))
   const awaited = awaitedLogLines(setup.config.values['node.id'])
@@ -112,6 +112,8 @@ export function announce(text: string): void {
 
 interface RunningNode {
   readonly node: Node
+  /** Returns the node that runs now, which a restart by the controls replaces. */
+  nodes(): readonly [Node]
   /** Starts the web console if it is enabled in the configuration, and returns its URL. */
   openConsole(): Promise<string | undefined>
 }
@@ -140,9 +142,16 @@ export async function runNode(
     setup.config.values,
     logger,
   )
-  const { node: broker, controls } = setup.config.values['odradek.controls.enable']
-    ? instrumentedNode(system, setup, { logger, warnings, onFatal: fail })
-    : { node: new Node(system, withInitialData(setup, system, logger), logger, fail), controls: undefined }
+  const onRestart = ({ memory }: Node, starting: Promise<void>) => {
+    setProcessMemory(memory)
+    starting.catch(fail)
+  }
+  const instrumented = setup.config.values['odradek.controls.enable']
+    ? instrumentedNode(system, setup, { logger, warnings, onFatal: fail, onRestart })
+    : undefined
+  const controls = instrumented?.controls
+  const broker = instrumented?.node ?? new Node(system, withInitialData(setup, system, logger), logger, fail)
+  const nodes = () => [instrumented?.node ?? broker] as const
   setProcessMemory(broker.memory)
   const starting = broker.start()
   const withinMs = broker.hasOtherNodes ? HAND_OVER_WITHIN_MS : STOP_WITHIN_MS
@@ -150,10 +159,10 @@ export async function runNode(
     starting,
     () => {
       controls?.faults.clear()
-      return stopOrHalt([broker], () => broker.stop(), fail)
+      return stopOrHalt(nodes(), () => instrumented?.stopNode() ?? broker.stop(), fail)
     },
     withinMs,
-    () => broker.flushedLogs,
+    () => nodes()[0].flushedLogs,
   )
   await starting.catch((error: DiskError) => {
     throw isDiskFull(error) ? new DiskError(error.code, `${error.message}; ${NO_ROOM}`, error) : error
@@ -165,13 +174,13 @@ export async function runNode(
   const openConsole = async () => {
     try {
       const controlled = controls && { controls, members: undefined }
-      return (await maybeOpenConsole(setup.config.values, () => [broker], controlled, setup.formats))?.url
+      return (await maybeOpenConsole(setup.config.values, nodes, controlled, setup.formats))?.url
     } catch (error) {
       end.begin()
       throw error
     }
   }
-  return { node: broker, openConsole }
+  return { node: broker, nodes, openConsole }
 }
 
 /** Logs pauses until the process exits, unless its clock leaves them out, as in development (ADR 32). */

@@ -1,5 +1,7 @@
 // These types are published with the package, so this file must not import the broker's implementation.
 
+import type { Duration } from '../../base/temporal.ts'
+
 /** Stops a service. */
 export type StopService = (() => unknown) | AsyncDisposable
 
@@ -71,7 +73,7 @@ export interface FixtureOptions<Running, Name extends string = string, Instances
    * The time without writes for which the end of a test waits, and the default of `waitForIdle`. Without it, the end of a
    * test waits 100 ms if a service is a command or has no group.
    */
-  quietMs?: number
+  quietMs?: Duration
   /** Whether a warning that tests may affect each other fails the test that causes it. Default: true with services. */
   strict?: boolean
 }

@@ -1,5 +1,7 @@
 // What the fixtures of all test runners do. An adapter calls it from the hooks of its runner.
+
 import { isObject } from '../../base/json/value.ts'
+import { fromTemporal } from '../../base/temporal.ts'
 import type { CommonOptions, Running } from '../library/common.ts'
 import { ConfigError } from '../library/errors.ts'
 import { checkEnvironment } from './environment.ts'
@@ -50,7 +52,8 @@ export class Fixture {
   #session: Session | undefined
 
   constructor(starter: Starter, given: Options = {}) {
-    const { services = {}, between, env, quietMs, strict: givenStrict, ...ofBroker } = given
+    const { services = {}, between, env, quietMs: quiet, strict: givenStrict, ...ofBroker } = given
+    const quietMs = fromTemporal('quietMs', 'duration', quiet)
     if (between !== undefined && !BETWEEN.includes(between))
       throw new ConfigError(`between ${between}: choose one of ${BETWEEN.join(', ')}`)
     if (givenStrict !== undefined && typeof givenStrict !== 'boolean')

@@ -1,4 +1,5 @@
 import { temporaryDirectoryOf } from '../../base/system/temporary-directory.ts'
+import { fromTemporal } from '../../base/temporal.ts'
 import { contentsOf } from '../../tools/controls/isolation/service-health.ts'
 import { type EndedTest, type Outcome, Settler, type Step, strictText } from '../../tools/controls/isolation/settler.ts'
 import type { Report } from '../../tools/controls/report/report.ts'
@@ -64,7 +65,8 @@ export class Session {
       this.#cleanups.push(setVariables(variables))
       const listing = (groupId: string): Service[] =>
         this.#services.filter((one) => one.isRunning && !one.hasExited && one.groups.entries.includes(groupId))
-      const host = { running, run, variables, listing, waitTimeoutMs: ofBroker.waitTimeoutMs }
+      const waitTimeoutMs = fromTemporal('waitTimeoutMs', 'duration', ofBroker.waitTimeoutMs)
+      const host = { running, run, variables, listing, waitTimeoutMs }
       for (const [name, option] of Object.entries(services)) this.#services.push(new Service(name, option, host))
       for (const { name, controls } of this.#services) this.controls[name] = controls
       await this.#startServices()

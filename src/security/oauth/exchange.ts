@@ -1,3 +1,4 @@
+import { fromTemporal } from '../../base/temporal.ts'
 import { failed, OTHER_AUTHORIZATION_ID, type SaslExchange, type SaslStep } from '../sasl-exchange.ts'
 import type { AcceptedToken, TokenValidator } from './token-validator.ts'
 
@@ -33,15 +34,17 @@ export class OAuthBearerServer implements SaslExchange {
     const login = parse(message.toString('utf8'))
     if (login === undefined) return failed()
     const { authorizationId, token, extensions } = login
+    let expiresAt: Date | number | undefined
     let accepted: AcceptedToken
     try {
       const verdict = await this.#validate(token, { extensions })
       accepted = (typeof verdict === 'string' ? { user: verdict } : verdict) || { user: '' }
       if (typeof accepted.user !== 'string' || accepted.user === '') throw new Error('it names no user')
+      expiresAt = fromTemporal('expiresAt', 'time', accepted.expiresAt)
     } catch (error) {
       return this.#refuse(error, token)
     }
-    const { user, expiresAt } = accepted
+    const { user } = accepted
     if (authorizationId !== undefined && authorizationId !== user) return failed(OTHER_AUTHORIZATION_ID)
     const expiresMs = expiresAt === undefined ? undefined : Number(expiresAt) || 0
     return { kind: 'done', token: Buffer.alloc(0), user, expiresMs }

@@ -1,3 +1,5 @@
+import type { Time } from '../../base/temporal.ts'
+
 /** What a validator returns for a token that it accepts. */
 export interface AcceptedToken {
   /** The user name without a principal type, such as `alice` for the principal `User:alice`. */
@@ -6,7 +8,7 @@ export interface AcceptedToken {
    * The time at which the client must authenticate again, as a Date or in milliseconds since 1970. If it is not set,
    * only connections.max.reauth.ms limits the session.
    */
-  readonly expiresAt?: Date | number
+  readonly expiresAt?: Time
 }
 
 type Verdict = string | AcceptedToken | false | null | undefined

@@ -1,3 +1,4 @@
+import type { Duration } from '../../base/temporal.ts'
 import type { TopicName } from '../../base/topic-name.ts'
 import type { Judgement } from './verdicts/verdict.ts'
 
@@ -25,7 +26,7 @@ export interface ChaosOptions {
    * The approximate time for which failures are injected, as a text such as `60s` or as a number of milliseconds. The
    * default is 20 seconds.
    */
-  readonly duration?: string | number | undefined
+  readonly duration?: string | Duration | undefined
   /**
    * Pairs of an input topic and an output topic, such as `orders:invoices`. The chaos test checks that every record key
    * in the input topic also appears in the output topic. With `orders:invoices,orders.DLT`, either output will do.
@@ -59,7 +60,7 @@ export interface ChaosOptions {
    * How long the failures wait for the application to consume. After the last failure, the application counts as
    * stalled if it makes no progress for this long. The default is 60 seconds.
    */
-  readonly patience?: string | number | undefined
+  readonly patience?: string | Duration | undefined
 }
 
 /** Identifies an input record that the application has processed, either by its position or by its key. */

@@ -1,5 +1,6 @@
 import { durationMs } from '../../base/duration.ts'
 import type { Random } from '../../base/random.ts'
+import { type Duration, fromTemporal } from '../../base/temporal.ts'
 import { checkOptionNames } from '../local-cluster/waits.ts'
 import type { ChaosOptions } from './controls.ts'
 import { type FeedSource, feedSource } from './feed-source.ts'
@@ -98,8 +99,8 @@ function checkShape(options: ChaosOptions): void {
       throw new TypeError(`${name} must be true or false, got ${options[name]}`)
 }
 
-function positiveMs(name: string, duration: string | number): number {
-  const ms = typeof duration === 'string' ? durationMs(duration) : duration
+function positiveMs(name: string, duration: string | Duration): number {
+  const ms = typeof duration === 'string' ? durationMs(duration) : fromTemporal(name, 'duration', duration)
   if (ms !== undefined && Number.isFinite(ms) && ms > 0) return ms
   throw new RangeError(`${name} must be a duration above 0, such as 60s or 5m, got ${duration}`)
 }

@@ -1,5 +1,6 @@
 import type { RequestFilter, SeenRequest } from '../../api/activity/seen-request.ts'
 import type { Faults } from '../../api/faults/fault.ts'
+import type { Duration, Time } from '../../base/temporal.ts'
 import type { TopicName } from '../../base/topic-name.ts'
 import type { GroupEvent } from '../../coordinator/group/group-event.ts'
 import type { ClusterEvent, EventKind } from '../../journal/events.ts'
@@ -98,11 +99,12 @@ export interface Activity {
 export interface TestClock {
   readonly now: Date
   /**
-   * Sets the clock forward by a duration such as `90s` or `7d`, or by a number of milliseconds. Sessions, transactions
+   * Sets the clock forward by a duration such as `90s` or `7d`, a number of milliseconds or a `Temporal.Duration`.
+   * Sessions, transactions
    * and records that are then too old expire at once, and stalled followers that have lagged too long leave the ISR.
    * Resolves when retention and compaction have run.
    */
-  advance(duration: string | number, options?: AdvanceOptions): Promise<void>
+  advance(duration: string | Duration, options?: AdvanceOptions): Promise<void>
 }
 
 export interface AdvanceOptions {
@@ -161,7 +163,7 @@ export interface IdleWaitOptions extends WaitOptions {
   /** Topics whose lag, writes and transactions do not count, such as a heartbeat. */
   readonly ignoreTopics?: readonly TopicName[] | undefined
   /** For how many milliseconds nothing may be written after the last commit. The default is 100. */
-  readonly quietMs?: number | undefined
+  readonly quietMs?: Duration | undefined
 }
 
 export interface ClearOptions extends WaitOptions {
@@ -196,8 +198,8 @@ export interface RecordFields {
     | Readonly<Record<string, RecordData>>
     | readonly { readonly key: string; readonly value: RecordData }[]
     | undefined
-  /** The record's timestamp, as a Date or in milliseconds since 1970. The default is the current real time. */
-  readonly timestamp?: Date | number | undefined
+  /** The record's timestamp. The default is the current real time. */
+  readonly timestamp?: Time | undefined
   /**
    * The partition to write to. By default the topic's partitioner hashes the key, and a record without a key goes to
    * partition 0.
@@ -360,6 +362,22 @@ export interface TestControls {
    * clock was ahead of real time when the snapshot was taken, the clock is set ahead by the same amount again.
    */
   restore(name?: string): Promise<void>
+}
+
+/** Interrupts a single broker. A cluster has the controls of its nodes instead. */
+export interface BrokerControls {
+  /**
+   * Stops the broker and starts it again with its data and its ports, as `docker restart` does. Resolves when it serves
+   * clients. Faults, the clock and pending waits outlast the restart.
+   */
+  restart(): Promise<void>
+  /**
+   * Makes the broker stop reading from and writing to its clients, as `docker pause` does. Connections stay open, and new
+   * ones are accepted. The controls keep working.
+   */
+  pause(): Promise<void>
+  /** Ends the pause. `restart`, `clear`, `reset`, `restore` and the end of a fixture's test end it too. */
+  unpause(): Promise<void>
 }
 
 export type NodeRole = 'broker' | 'controller'

@@ -34,6 +34,7 @@ import { busyAtClearText, findBusy, goneLines, goneServices } from './applicatio
 import { withCallSite, withCallSites } from './call-site.ts'
 import { ClearedOffsets, isTestContext, topicsToClear } from './clear.ts'
 import type {
+  BrokerControls,
   ClearOptions,
   FindingsOptions,
   IdleWaitOptions,
@@ -86,6 +87,8 @@ export interface InstrumentsOptions {
   /** Returns all nodes of an in-process cluster, so that the HTTP API can stop and start them. */
   members?(): readonly RunningNode[]
   readonly faultyNodes?: FaultyNodes
+  /** Undefined for a cluster. */
+  readonly broker?: BrokerControls
   /**
    * Controls the chaos runs (tests that inject failures) of an in-process cluster. `chaos.reset` ends the current run,
    * and is called before the cluster is reset.
@@ -229,6 +232,7 @@ export class Instruments {
       produce: (...args) => this.#produce(...args),
       tests: () => this.#loadRemoteTests(),
       members: this.#options.members,
+      broker: this.#options.broker,
       chaos: this.#options.chaos?.controls,
     }
     return {
@@ -257,6 +261,11 @@ export class Instruments {
     this.#view.waits.abort()
   }
 
+  /** Runs `work`, during which no broker runs. Waits and resets go on after it. */
+  duringOutage(work: () => Promise<void>): Promise<void> {
+    return this.#changes.run('all', () => this.#view.waits.suspendedDuring(work))
+  }
+
   /** Whether a fault hits requests between nodes. */
   get hasNodeFaults(): boolean {
     return this.#faults.hasNodeFaults
@@ -279,6 +288,7 @@ export class Instruments {
 
   async #endDisruptions(): Promise<void> {
     await this.#options.chaos?.reset()
+    await this.#options.broker?.unpause()
     this.#endTest()
     for (const { replicas } of this.#view.stalledBrokers) replicas.fetchers!.release()
     await this.#faults.produceOrder.letThrough(this.#system.timers)

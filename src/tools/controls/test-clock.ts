@@ -1,5 +1,6 @@
 import { durationMs } from '../../base/duration.ts'
 import type { Logger } from '../../base/logger.ts'
+import { fromTemporal } from '../../base/temporal.ts'
 import { ageMs } from '../../base/time.ts'
 import { isCompacted } from '../../log/topic-config.ts'
 import type { NodeComponents } from '../../node/node-components.ts'
@@ -27,7 +28,7 @@ export function testClock(view: ClusterView, warnings: Pick<Logger, 'warn'>, tim
     },
     advance: withCallSite(async (duration, options = {}) => {
       checkOptionNames(options, ['keepSessions'])
-      const ms = millisecondsOf(duration)
+      const ms = millisecondsOf(fromTemporal('the duration', 'duration', duration))
       if (time.wallMs() + ms > LAST_MS) throw new RangeError('a clock can be set forward to the end of the year 9999')
       await time.advance(ms, options.keepSessions ?? false)
       if (!view.hasBroker) return

@@ -1,8 +1,10 @@
 // These types are published with the package, so this file must not import the broker's implementation.
 
+import type { Duration } from '../../base/temporal.ts'
+
 export interface WaitOptions {
   /** How long to wait, in milliseconds. The default is the option `waitTimeoutMs`, or 10,000. */
-  readonly timeoutMs?: number
+  readonly timeoutMs?: Duration
 }
 
 export interface ProducedRecord {

@@ -1,4 +1,5 @@
 import { ExpectedError } from '../../../protocol/expected-error.ts'
+import { fromTemporal } from '../../base/temporal.ts'
 import type { Timers } from '../../base/time.ts'
 import { pause } from '../../base/time.ts'
 import { noSuch } from '../../base/words.ts'
@@ -74,6 +75,7 @@ export class Waits {
   readonly #report: Tell
   readonly #untilMs: number
   readonly #pending = new Set<PendingWait>()
+  #outage: Promise<unknown> | undefined
 
   /**
    * @param report logs a warning about a call such as `waitForMessages` that is taking long, or that is interrupted by
@@ -97,13 +99,13 @@ export class Waits {
     let hasEnded = false
     const poll = async (): Promise<T> => {
       for (let looks = 0; ; looks++) {
-        const found = await look()
+        const found = await this.#outsideOutage(look)
         if (found !== undefined || hasEnded) return found as T
         await pause(this.#timers, looks < SLOW.afterLooks ? LOOK_AGAIN_MS : SLOW.lookAgainMs)
       }
     }
     // Always check the condition at least once, even if the timeout is very short.
-    const first = await look()
+    const first = await this.#outsideOutage(look)
     if (first !== undefined) return first as T
     try {
       return await this.for(poll(), progress, options, defaultMs, subject)
@@ -167,12 +169,13 @@ export class Waits {
     defaultMs = Infinity,
     subjectOf?: SubjectOf,
   ): Promise<T> {
-    const { timeoutMs: ownMs = defaultMs } = options
+    const { timeoutMs: own = defaultMs } = options
+    const ownMs = fromTemporal('timeoutMs', 'duration', own)
     const leftMs = Math.max(Math.round(this.leftMs() ?? Infinity), LEAST_LEFT_MS)
     const timeoutMs = Math.min(ownMs, leftMs)
     const limit = ` after ${timeoutMs} ms${leftMs < ownMs ? ', near the time limit of the test' : ''}`
     const describe = (when: string) => {
-      const [state, cause] = [progress()].flat()
+      const [state, cause] = this.#outage ? ['the wait has not ended', 'the broker is restarting'] : [progress()].flat()
       return `${state}${when}${cause === undefined ? '' : `: ${cause}`}`
     }
     const tell = (when: string, use: Tell) => {
@@ -213,6 +216,26 @@ export class Waits {
         end(reject)(new RangeError(`timeoutMs must be a number of milliseconds, 0 or more, got ${ownMs}`))
       this.checkFailure()
     })
+  }
+
+  /** Makes the waits look again only after `work`, during which no broker runs. Their time limits run on. */
+  async suspendedDuring(work: () => Promise<void>): Promise<void> {
+    const done = work().finally(() => {
+      this.#outage = undefined
+    })
+    this.#outage = done.catch(() => {})
+    await done
+  }
+
+  async #outsideOutage<T>(look: () => T | Promise<T>): Promise<T> {
+    for (;;) {
+      if (this.#outage) await this.#outage
+      try {
+        return await look()
+      } catch (error) {
+        if (!this.#outage) throw error
+      }
+    }
   }
 
   /** Rejects the pending waits if there is a `failure`. */

@@ -3,6 +3,7 @@
 
 import { types } from 'node:util'
 import { isObject, JsonText } from '../../base/json/value.ts'
+import { fromTemporal } from '../../base/temporal.ts'
 import { withOriginals } from './copies.ts'
 import { jsonText, RecordJsonError, refuseOpaque } from './json-text.ts'
 import type { PlacedRecord } from './record-file.ts'
@@ -93,7 +94,8 @@ function recordAsJson(record: unknown): unknown {
   const { bytes: _, ...fields } = withOriginals(record)
   const { headers, timestamp } = fields
   refuseOpaque(headers, 'headers')
-  if (types.isDate(timestamp)) fields.timestamp = timestamp.getTime()
+  if (timestamp !== undefined)
+    fields.timestamp = types.isDate(timestamp) ? timestamp.getTime() : fromTemporal('timestamp', 'time', timestamp)
   for (const name of PARTS) {
     const data = fields[name]
     if (!types.isAnyArrayBuffer(data) && !ArrayBuffer.isView(data)) refuseOpaque(data, name)

@@ -87,6 +87,19 @@ func TestClientRetriesAfterAFault(t *testing.T) {
 	equal(t, len(broker.Faults(t)), 0)
 }
 
+func TestRecordsOutlastAPauseAndARestart(t *testing.T) {
+	broker := start(t, odradektest.Topic("orders", 1))
+	client := connect(t, broker)
+	broker.Pause(t)
+	client.Produce(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("paid")}, nil)
+	equal(t, len(broker.Messages(t, "orders")), 0)
+	broker.Unpause(t)
+	equal(t, client.Flush(t.Context()), nil)
+	broker.Restart(t)
+	send(t, client, "sent")
+	equal(t, len(broker.Messages(t, "orders")), 2)
+}
+
 func TestRecordsKeepEveryByte(t *testing.T) {
 	broker := start(t, odradektest.Topic("orders", 2))
 	at := time.UnixMilli(time.Now().UnixMilli() - 5000)

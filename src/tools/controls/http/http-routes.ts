@@ -12,7 +12,14 @@ import type { ReadParts } from '../../records/read-parts.ts'
 import { parseWithRecords } from '../../records/record-file.ts'
 import { NO_FORMATS, PARTS, type StatedFormats, type StatedTopic, statedOf } from '../../records/stated-formats.ts'
 import type { ChaosTimeline } from '../chaos-timeline.ts'
-import type { EventSelection, ProducedRecord, RunningNode, StoredMessage, TestControls } from '../controls.ts'
+import type {
+  BrokerControls,
+  EventSelection,
+  ProducedRecord,
+  RunningNode,
+  StoredMessage,
+  TestControls,
+} from '../controls.ts'
 import { memberOf } from '../members.ts'
 import { decodedJsonOf, httpPartsJsonOf, partsJsonOf, recordJsonOf, textJsonOf } from '../remote/message-json.ts'
 import type { TopicSettings } from '../typed-topic.ts'
@@ -35,6 +42,8 @@ export interface Controlled extends WithTests {
    * process.
    */
   readonly members: (() => readonly RunningNode[]) | undefined
+  /** Undefined for a cluster. */
+  readonly broker?: BrokerControls | undefined
   /** Returns the timeline of the current or most recent chaos test, for display in the web console. */
   readonly timeline?: () => ChaosTimeline | undefined
   /** The methods that control failure injection in a cluster that runs in this process. */
@@ -197,6 +206,27 @@ const NODE_ROUTES = NODE_ACTIONS.map(([action, doc]) =>
       const node = memberOf(nodesOf(controlled), path.id)
       await node[action]()
       return shownNode(node)
+    },
+  }),
+)
+
+const BROKER_ACTIONS = [
+  ['restart', 'Stops a single broker, starts it again with its data and ports, and returns when it serves clients.'],
+  ['pause', 'Makes a single broker stop reading from and writing to its clients, which stay connected.'],
+  ['unpause', 'Ends the pause of a single broker.'],
+] as const
+
+const BROKER_ROUTES = BROKER_ACTIONS.map(([action, doc]) =>
+  command({
+    command: action,
+    method: 'POST',
+    path: `/broker/${action}`,
+    doc,
+    returns: ref('Nothing'),
+    run: async ({ broker }) => {
+      if (!broker) throw new RangeError(`${action} is for a single broker: in a cluster, stop and start its nodes`)
+      await broker[action]()
+      return {}
     },
   }),
 )
@@ -510,6 +540,7 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
     run: (controlled) => nodesOf(controlled).map(shownNode),
   }),
   ...NODE_ROUTES,
+  ...BROKER_ROUTES,
   ...TEST_ROUTES,
 ]
 

@@ -1,5 +1,7 @@
 // Calls the controls of a broker in another process. All that it knows of a route is in the table of routes.
+
 import { exchangeHttp } from '../../../base/system/read-url.ts'
+import { fromTemporal } from '../../../base/temporal.ts'
 import { withTopicNames } from '../../../base/topic-name.ts'
 import { namesInPath } from '../../../http/endpoint.ts'
 import type { Shape } from '../../../http/shape.ts'
@@ -52,7 +54,7 @@ export async function requestRoute(
   parse: (text: string) => unknown = JSON.parse,
 ): Promise<unknown> {
   const given = Object.entries(fields).flatMap(([name, { type }]) => {
-    const value = values[name]
+    const value = name.endsWith('Ms') ? fromTemporal(name, 'duration', values[name]) : values[name]
     return value === undefined ? [] : [[name, type === 'string' && Array.isArray(value) ? value.join(',') : value]]
   })
   const filled = pattern.replace(/\{(\w+)\}/g, (_, name) => encodeURIComponent(String(values[name])))

@@ -1,6 +1,7 @@
 // Writes and reads the records of a broker in another process.
 
 import { systemClock, systemTimers } from '../../../base/system/time.ts'
+import { fromTemporal } from '../../../base/temporal.ts'
 import { pause } from '../../../base/time.ts'
 import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../local-cluster/waits.ts'
 import type { TypedDecoding } from '../../records/decode-parts.ts'
@@ -51,7 +52,8 @@ export async function waitForMessages(
   options: MessageWaitOptions,
 ): Promise<StoredMessage[]> {
   const count = countOf(goal, options, of.convert ? [] : ['decode'])
-  const { timeoutMs, latest } = options
+  const { latest } = options
+  const timeoutMs = fromTemporal('timeoutMs', 'duration', options.timeoutMs)
   const untilMs = systemClock.monotonicMs() + (timeoutMs ?? DEFAULT_TIMEOUT_MS)
   // If too few records come, the broker can say why.
   let all = await converted(of, await read(of, 'GET /topics/{topic}/messages', { count, timeoutMs, latest }))

@@ -1,4 +1,5 @@
 import type { Attempts, ComingWrites } from '../../../api/activity/coming-writes.ts'
+import { fromTemporal } from '../../../base/temporal.ts'
 import type { Clock } from '../../../base/time.ts'
 import type { Named } from '../../../base/topic-name.ts'
 import { clientText } from '../../../clients/identity.ts'
@@ -47,7 +48,8 @@ export interface IdleSources extends GroupSources {
 
 export async function waitForIdle(sources: IdleSources, options: Named<IdleWaitOptions> = {}): Promise<void> {
   checkOptionNames(options, ['groups', 'ignoreTopics', 'quietMs', 'timeoutMs'])
-  const { groups, ignoreTopics = [], quietMs = DEFAULT_QUIET_MS } = options
+  const { groups, ignoreTopics = [], quietMs: quiet = DEFAULT_QUIET_MS } = options
+  const quietMs = fromTemporal('quietMs', 'duration', quiet)
   checkNames('groups', groups, 'billing', { mayBeEmpty: true })
   checkNames('ignoreTopics', ignoreTopics, 'heartbeats', { mayBeEmpty: true })
   if (!(Number.isFinite(quietMs) && quietMs >= 0))

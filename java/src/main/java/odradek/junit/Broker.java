@@ -221,8 +221,8 @@ public final class Broker implements AutoCloseable {
         http.route("DELETE /faults").send();
     }
 
-    /** A fault that the broker applies to requests. */
-    public final class InjectedFault {
+    /** A fault that the broker applies to requests. A try-with-resources statement removes it. */
+    public final class InjectedFault implements AutoCloseable {
         private final Json fault;
 
         private InjectedFault(Json fault) {
@@ -241,6 +241,11 @@ public final class Broker implements AutoCloseable {
 
         public void remove() {
             http.route("DELETE /faults/{id}", fault.number("id")).send();
+        }
+
+        @Override
+        public void close() {
+            remove();
         }
 
         @Override
@@ -277,6 +282,21 @@ public final class Broker implements AutoCloseable {
     /** Heals and starts all nodes of a cluster, waits for full ISRs, and then does what {@link #reset} does. */
     public void resetWithNodes() {
         http.route("POST /reset").with("nodes", true).send();
+    }
+
+    /** Stops a single broker, and starts it again with its data and its ports, as {@code docker restart} does. */
+    public void restart() {
+        http.route("POST /broker/restart").send();
+    }
+
+    /** Makes a single broker stop serving its clients, which stay connected, as {@code docker pause} does. */
+    public void pause() {
+        http.route("POST /broker/pause").send();
+    }
+
+    /** Ends the pause. A restart, a reset and the end of a test end it too. */
+    public void unpause() {
+        http.route("POST /broker/unpause").send();
     }
 
     /** Keeps topics, schemas, committed records and group offsets in memory. */

@@ -43,6 +43,22 @@ class ControlsTest {
     }
 
     @Test
+    void recordsOutlastAPauseAndARestart() throws Exception {
+        try (var producer = Clients.producer(broker); var fault = broker.inject(Fault.disconnect("Heartbeat"))) {
+            producer.partitionsFor("orders");
+            broker.pause();
+            var sent = producer.send(new ProducerRecord<>("orders", "paid"));
+            assertEquals(List.of(), broker.messages("orders"));
+            broker.unpause();
+            sent.get();
+            broker.restart();
+            assertEquals(0, fault.hits());
+        }
+        assertEquals(1, broker.messages("orders").size());
+        assertEquals(List.of(), broker.faults());
+    }
+
+    @Test
     void recordsKeepEveryByte() {
         var text = "é😀 \"quoted\" \\ \n\t\0 ]},";
         var bytes = new byte[] {-1, 0, 7};
