@@ -1,3 +1,4 @@
+import { ExpectedError } from '../../../protocol/expected-error.ts'
 import type { Chunk } from '../../base/chunks.ts'
 import type { Handshake, HostPort, Network, Socket, SocketHandlers } from '../../base/network.ts'
 
@@ -30,7 +31,13 @@ export class ClientPorts {
           this.#sockets.set(pausable, port)
           onSocket(pausable)
         }
-        const listening = await this.#network.listen({ ...address, port }, accept, options)
+        const listening = await this.#network.listen({ ...address, port }, accept, options).catch((cause) => {
+          if (port === address.port || cause.code !== 'EADDRINUSE') throw cause
+          const holder = cause.holder ?? 'another program'
+          throw new ExpectedError(`${holder} has taken port ${port} during the restart: stop it, and restart again`, {
+            cause,
+          })
+        })
         port = listening.bound.port
         if (place !== undefined) this.#chosen[place] = port
         return listening

@@ -10,7 +10,7 @@ test('a container takes variables, runs tools, and keeps its port and data over 
   await using container = await new KafkaContainer('confluentinc/cp-kafka:7.6.0')
     .withKraft()
     .withExposedPorts(9093)
-    .withEnvironment({ KAFKA_NUM_PARTITIONS: '3' })
+    .withEnvironment({ KAFKA_NUM_PARTITIONS: '3', KAFKA_LOG_RETENTON_MS: '1' })
     .withLogConsumer((stream) => {
       log = text(stream)
     })
@@ -37,7 +37,7 @@ test('a container takes variables, runs tools, and keeps its port and data over 
   assert.throws(() => container.getMappedPort(2181), /refuses getMappedPort\(2181\)/)
   await assert.rejects(container.exec(['sh', '-c', 'true']), /refuses exec\(\) of sh/)
   await container.stop()
-  assert.match(await log, /orders/)
+  assert.match(await log, /did you mean log\.retention\.ms/)
 })
 
 test('what needs a container is refused by name', async () => {
