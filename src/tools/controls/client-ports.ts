@@ -1,6 +1,12 @@
-import { ExpectedError } from '../../../protocol/expected-error.ts'
 import type { Chunk } from '../../base/chunks.ts'
-import type { Handshake, HostPort, Network, Socket, SocketHandlers } from '../../base/network.ts'
+import {
+  type Handshake,
+  type HostPort,
+  type Network,
+  NetworkError,
+  type Socket,
+  type SocketHandlers,
+} from '../../base/network.ts'
 
 /** The network of a single broker. Its ports stay the same over restarts, and its clients' traffic can be paused. */
 export class ClientPorts {
@@ -34,9 +40,11 @@ export class ClientPorts {
         const listening = await this.#network.listen({ ...address, port }, accept, options).catch((cause) => {
           if (port === address.port || cause.code !== 'EADDRINUSE') throw cause
           const holder = cause.holder ?? 'another program'
-          throw new ExpectedError(`${holder} has taken port ${port} during the restart: stop it, and restart again`, {
+          throw new NetworkError(
+            'EPORTLOST',
+            `${holder} has taken port ${port} during the restart: stop it, and restart again`,
             cause,
-          })
+          )
         })
         port = listening.bound.port
         if (place !== undefined) this.#chosen[place] = port
