@@ -360,7 +360,7 @@ def test_a_kafka_container_keeps_its_port_and_data_over_a_pause_and_a_restart():
         kafka.get_wrapped_container().restart()
         producer.produce("orders", "b", partition=2)
         assert producer.flush(60) == 0
-        assert [message.value for message in kafka.controls.messages("orders")] == ["a", "b"]
+        assert [message.value for message in kafka.controls.messages("orders")] == [b"a", b"b"]
 
 
 def test_a_kafka_container_refuses_by_name_what_needs_a_container():
