@@ -48,17 +48,18 @@ func (b *Broker) WaitForNoLag(t testing.TB, group string, topics ...string) []Of
 }
 
 // WaitForIdle returns when these groups, or else all groups with members, have committed all records, no transaction is
-// open, and nothing has been written for 100 ms. Each group of WaitForService must be running.
+// open, and the functions of WithIdle return true. Unless each service has one, nothing must have been written for
+// 100 ms. Each group of WaitForService must be running.
 func (b *Broker) WaitForIdle(t testing.TB, groups ...string) {
 	t.Helper()
-	call[any](t, b, "GET /idle", b.waiting(fields{"groups": strings.Join(groups, ","), "ignoreTopics": b.ignored}))
+	callAnswering[any](t, b, "GET /idle", b.waiting(fields{"groups": strings.Join(groups, ","), "ignoreTopics": b.ignored}))
 }
 
 // WaitForIdleLasting is WaitForIdle with another time without writes.
 func (b *Broker) WaitForIdleLasting(t testing.TB, quiet time.Duration, groups ...string) {
 	t.Helper()
 	input := fields{"groups": strings.Join(groups, ","), "ignoreTopics": b.ignored, "quietMs": quiet.Milliseconds()}
-	call[any](t, b, "GET /idle", b.waiting(input))
+	callAnswering[any](t, b, "GET /idle", b.waiting(input))
 }
 
 // IgnoringTopics returns the same broker, whose WaitForIdle leaves out the lag and the writes of these topics.

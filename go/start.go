@@ -89,6 +89,7 @@ type Broker struct {
 	ignored string
 	latest  bool
 	ofUse   useOptions
+	idle    map[string]func() (bool, error)
 	// isReported says that Use has logged a report, which Start must not repeat.
 	isReported *atomic.Bool
 	stop       func()

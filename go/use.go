@@ -71,11 +71,11 @@ func (b *Broker) use(t testing.TB, end fields) {
 	if b.timeout != defaultTimeout {
 		begin = b.waiting(begin)
 	}
-	call[any](t, b, "POST /test/begin", begin)
+	callAnswering[any](t, b, "POST /test/begin", begin)
 	t.Cleanup(func() {
 		t.Helper()
 		end["failed"] = t.Failed()
-		result := call[testResult](t, b, "POST /test/end", end)
+		result := callAnswering[testResult](t, b, "POST /test/end", end)
 		if result.Failure != "" {
 			t.Errorf("odradek: %s", result.Failure)
 		}

@@ -1,10 +1,13 @@
 // The programs for Node that the rows start: programs.js NAME ARGUMENT...
+import assert from 'node:assert/strict'
 import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import kafkajs from 'kafkajs'
+import type { TestControls } from '../../src/tools/controls/controls.ts'
 import { orderOf, SCHEMAS } from './orders.ts'
 
 const peer = createRequire(fileURLToPath(new URL('../../compat/features/records/package.json', import.meta.url)))
@@ -110,6 +113,35 @@ const PROGRAMS: Record<string, (...args: string[]) => Promise<void>> = {
     await producer.disconnect()
     await broker.stop()
   },
+
+  /** Runs tests like the manual's first recipe, and writes the seconds that they take after the start to a file. */
+  async suite(root, target, mode, count, result) {
+    const fixtures = createRequire(join(root, 'package.json'))('odradek/node-test')
+    const billing = mode === 'idle' ? { start: startBilling, idle: true } : startBilling
+    const withTarget = target === 'cluster' ? fixtures.withCluster : fixtures.withBroker
+    const test = withTarget({ topics: ['orders', 'invoices'], services: { billing } })
+    let startMs: number | undefined
+    for (let id = 0; id < Number(count); id++)
+      test(`order ${id} gets an invoice`, async (context: Record<string, TestControls>) => {
+        const running = context[target]!
+        startMs ??= performance.now()
+        await running.topic('orders').produce([{ key: `${id}`, value: orderOf(id) }])
+        await running.waitForIdle()
+        assert.partialDeepStrictEqual(await running.topic('invoices').messages(), [{ value: { id } }])
+        if (id === Number(count) - 1) writeFileSync(result, `${(performance.now() - startMs) / 1000}`)
+      })
+  },
+}
+
+async function startBilling({ bootstrapServers }: { bootstrapServers: string }): Promise<() => Promise<unknown>> {
+  const address = bootstrapServers.split(',')[0]!
+  const [consumer, producer] = [clientOf(address).consumer({ groupId: 'billing' }), await producerOf(address)]
+  await consumer.subscribe({ topic: 'orders' })
+  await consumer.run({
+    eachMessage: async ({ message: { key, value } }) =>
+      void (await producer.send({ topic: 'invoices', messages: [{ key, value }] })),
+  })
+  return () => Promise.all([consumer.disconnect(), producer.disconnect()])
 }
 
 const [name, ...args] = process.argv.slice(2)

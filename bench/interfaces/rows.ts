@@ -1,5 +1,6 @@
 // What is measured, beside which peer, and how much slower than that peer it may be.
-import { join } from 'node:path'
+import { readFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ROOT } from '../../test/node/broker-process.ts'
 import { KEYS, ordersFile, SCHEMAS } from './orders.ts'
@@ -98,6 +99,25 @@ const wait =
   (stage, size) =>
     stage.run([...NODE, 'wait', stage.root, when, `${size}`])
 
+/** The other commit may lack `idle`, so it runs as the peer does. The wall time is that of the tests alone. */
+function suite(target: 'broker' | 'cluster', limit: number): Row {
+  const work =
+    (mode: 'idle' | 'quiet'): Work =>
+    async (stage, size) => {
+      const result = stage.file('seconds', '')
+      const isOurs = relative(ROOT, stage.root) === ''
+      const costs = await stage.run([...NODE, 'suite', stage.root, target, isOurs ? mode : 'quiet', `${size}`, result])
+      return { ...costs, wall: Number(readFileSync(result, 'utf8')) }
+    }
+  return {
+    name: `A suite whose service has \`idle\`, on a ${target}`,
+    size: 100,
+    judgedBy: 'wall',
+    ours: work('idle'),
+    peer: { name: 'the same without `idle`', limit, work: work('quiet') },
+  }
+}
+
 const populate = (stage: Stage, topics: number, partitions: number, groups: number) =>
   stage.run([...NODE, 'populate', stage.near, ...[topics, partitions, groups].map(String)])
 
@@ -152,6 +172,8 @@ export const ROWS: readonly Row[] = [
     ours: wait('before'),
     peer: { name: 'the same wait afterwards', limit: 1.3, work: wait('after') },
   },
+  suite('broker', 0.25),
+  suite('cluster', 0.33),
   {
     name: "Python's `messages()`",
     size: 100_000,

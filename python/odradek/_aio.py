@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-__lazy_modules__ = ["asyncio", "concurrent.futures"]
+__lazy_modules__ = ["asyncio", "inspect"]
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Coroutine, Iterable
-from concurrent.futures import Future
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterable
 from contextlib import asynccontextmanager, suppress
 from functools import wraps
-from threading import Thread
+from inspect import isawaitable
 from typing import TYPE_CHECKING, Any, Literal, Self, overload
 
 from ._errors import OdradekError
+from ._idle import IdleOption, checked_idle, in_thread
 from ._records import DecodedMessage, Message
 
 if TYPE_CHECKING:
@@ -24,17 +24,17 @@ __tracebackhide__ = True
 
 def _in_thread[Result](work: Callable[[], Result]) -> asyncio.Future[Result]:
     """Avoids the loop's executor: the application needs its few threads, and the loop cannot close while one waits."""
-    future: Future[Result] = Future()
-    future.set_running_or_notify_cancel()
+    return asyncio.wrap_future(in_thread(work))
 
-    def run() -> None:
-        try:
-            future.set_result(work())
-        except BaseException as error:
-            future.set_exception(error)
 
-    Thread(target=run, name="odradek control", daemon=True).start()
-    return asyncio.wrap_future(future)
+def _on_loop(idle: Callable[[], bool | Awaitable[bool]]) -> Callable[[], bool]:
+    loop = asyncio.get_running_loop()
+
+    async def ask() -> bool:
+        answer = idle()
+        return await answer if isawaitable(answer) else answer
+
+    return lambda: asyncio.run_coroutine_threadsafe(ask(), loop).result()
 
 
 def _awaitable[**Arguments, Result](
@@ -130,13 +130,19 @@ class AsyncControls:
         title: str | None = None,
         *,
         services: str | Iterable[str] = (),
+        idle: IdleOption[bool | Awaitable[bool]] | None = None,
         between: Literal["clear", "reset"] | None = None,
         strict: bool | None = None,
         quiet: float | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[Self]:
-        """Does what `Controls.use` does, for `async with`."""
-        use = self._controls.use(title, services=services, between=between, strict=strict, quiet=quiet, timeout=timeout)
+        """Does what `Controls.use` does, for `async with`. The `idle` functions run on this loop, and may be async."""
+        asked: IdleOption[bool] = {
+            name: one if one is True else _on_loop(one) for name, one in checked_idle(idle).items()
+        }
+        use = self._controls.use(
+            title, services=services, idle=asked, between=between, strict=strict, quiet=quiet, timeout=timeout
+        )
         end = _awaitable(use.__exit__)
         beginning = _in_thread(use.__enter__)
         try:

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable, Mapping
 from datetime import datetime, timedelta
-from functools import cached_property
+from functools import cached_property, partial
 from time import monotonic, sleep
 from typing import Any, Literal, Self, overload
 
@@ -10,6 +10,7 @@ from ._aio import AsyncControls
 from ._current_test import warn_on_event_loop
 from ._errors import WaitTimeout
 from ._http import Http
+from ._idle import Idle, IdleOption
 from ._records import DecodedMessage, Message, NewRecord, decoded_message_of, message_of, records_json, warn_of_notes
 from ._use import Use
 
@@ -149,6 +150,7 @@ class Controls:
     def __init__(self, url: str, token: str | None = None) -> None:
         self._http = Http(url, token)
         self._was_used = False
+        self._idle = Idle(self._http)
         self.controls_url = url
         self.faults = Faults(self._http)
         self.clock = Clock(self._http)
@@ -164,6 +166,7 @@ class Controls:
         title: str | None = None,
         *,
         services: str | Iterable[str] = (),
+        idle: IdleOption[bool] | None = None,
         between: Literal["clear", "reset"] | None = None,
         strict: bool | None = None,
         quiet: float | None = None,
@@ -173,6 +176,10 @@ class Controls:
 
         The end waits for the services, and raises ServiceError if one has crashed. The services are the groups in
         `services`, and those that `wait_for_group` has declared.
+
+        `idle` maps a service to a function that says whether it has finished what follows its commits, such as the rows
+        of an outbox, or to True if nothing follows them. The function runs in another thread. If each service has an
+        entry, `wait_for_idle` and the end need no quiet time. A service without a group can have any name there.
 
         `between` says whether the test begins with a clear or a reset. By default it is a reset only without services.
         With `strict`, which is the default with services, a warning that tests may affect each other raises too.
@@ -190,6 +197,8 @@ class Controls:
             strict=strict,
             quiet_ms=_ms(quiet),
             timeout_ms=_ms(timeout),
+            idle=Idle(self._http, idle),
+            set_idle=partial(setattr, self, "_idle"),
         )
 
     def produce(self, topic: str, records: Iterable[NewRecord]) -> list[Fields]:
@@ -307,12 +316,14 @@ class Controls:
     ) -> None:
         """Waits until all groups with members, or `groups`, have committed all records, and no transaction is open.
 
-        Then nothing may be written for `quiet` seconds, by default 0.1. The lag and the writes of `ignore_topics` do
-        not count. A group that `wait_for_group` has declared as a service must be running.
+        The functions `idle` of `use` must return True. Unless each service has one, nothing may then be written for
+        `quiet` seconds, by default 0.1. The lag and the writes of `ignore_topics` do not count.
+        A group that `wait_for_group` has declared as a service must be running.
         """
         warn_on_event_loop("wait_for_idle")
         names = {"groups": _names(groups), "ignore_topics": _names(ignore_topics) or None}
-        self._http.get("idle", **names, quiet_ms=_ms(quiet), timeout_ms=_ms(timeout))
+        idle = self._idle
+        idle.answering(self._http.get("idle", **names, idle=idle.names, quiet_ms=_ms(quiet), timeout_ms=_ms(timeout)))
 
     def wait_for_partition(
         self,

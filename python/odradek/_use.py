@@ -1,10 +1,12 @@
 """Tells the broker where a test begins and ends."""
 
 import sys
+from collections.abc import Callable
 
 from . import _current_test as current
 from ._errors import ControlError, ServiceError
 from ._http import Http
+from ._idle import Idle
 from ._names import with_python_names
 
 __tracebackhide__ = True
@@ -22,27 +24,34 @@ class Use[Used]:
         strict: bool | None,
         quiet_ms: int | None,
         timeout_ms: int | None,
+        idle: Idle,
+        set_idle: Callable[[Idle], None],
     ) -> None:
         self._used = used
         self._http = http
         self._title = title
         self._options = {"services": services, "between": between, "strict": strict, "timeout_ms": timeout_ms}
         self._quiet_ms = quiet_ms
+        self._idle = idle
+        self._set_idle = set_idle
 
     def __enter__(self) -> Used:
         current.warn_on_event_loop("use")
         title = self._title or (current.test and current.test.title)
-        self._http.post("test", "begin", title=title, **self._options)
+        self._idle.answering(self._http.post("test", "begin", title=title, idle=self._idle.names, **self._options))
+        self._set_idle(self._idle)
         current.in_use.append(self._http)
         return self._used
 
     def __exit__(self, _type: object, error: BaseException | None, _traceback: object) -> None:
         current.in_use.remove(self._http)
+        self._set_idle(Idle(self._http))
         test = current.test
         # pytest does not raise the failure of a test inside its fixtures.
         failed = error is not None or (test is not None and test.has_failed)
         try:
-            result = with_python_names(self._http.post("test", "end", failed=failed, quiet_ms=self._quiet_ms))
+            first = self._http.post("test", "end", failed=failed, quiet_ms=self._quiet_ms, idle=self._idle.names)
+            result = with_python_names(self._idle.answering(first))
         except ControlError:
             if error is None:
                 raise

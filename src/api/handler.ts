@@ -142,4 +142,6 @@ export function handlerFor<Q extends AnyMessage, S extends AnyMessage>(
  */
 export class CloseConnection extends Error {
   override name = 'CloseConnection'
+  /** Whether a fault of a test has thrown it. */
+  isInjected = false
 }

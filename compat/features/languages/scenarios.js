@@ -7,7 +7,7 @@ import { assertResults, goTest, junit, nodeTest, pytest } from './projects.js'
 import { addRecipeScenarios } from './recipes.js'
 import { addReportScenarios } from './reports.js'
 
-const { ROUNDS = 20, BUSY = 2 } = process.env
+const { ROUNDS = 20, BUSY = 2, OUTBOX_ROUNDS = 1 } = process.env
 
 /** The attributes of an annotation are constants. */
 const springClassFor = ({ BROKERS, BETWEEN, STRICT, SEED }) =>
@@ -65,6 +65,18 @@ for (const name of RIGHT_SUITE.only)
       for (let round = 0; round < ROUNDS; round++) runCase(RUNNERS[name], RIGHT_SUITE)
     }),
   )
+/** Each has so many tests that pass, and then one whose idle fails. */
+const OUTBOXES = {
+  pytest: [5, (env) => pytest(['test_outbox.py'], env)],
+  Spring: [3, (env) => junit(['shop.Outbox'], env)],
+  Go: [3, (env) => goTest('TestOutbox', env)],
+}
+for (const [name, [passing, start]] of Object.entries(OUTBOXES))
+  for (const RELAY_MS of ['50', '2000'])
+    scenario(`${name}: an outbox with a relay of ${RELAY_MS} ms`, () => {
+      const failures = [...Array(passing), /the idle of service billing has failed: .*no such table/]
+      for (let round = 0; round < OUTBOX_ROUNDS; round++) assertResults(start({ RELAY_MS }), failures)
+    })
 addReportScenarios()
 addRecipeScenarios()
 

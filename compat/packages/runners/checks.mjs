@@ -91,11 +91,15 @@ const EXAMPLE_CHECKS = [
   ['examples/orders: its tests', ['node_modules/vitest/vitest.mjs', 'run']],
   ['examples/orders: the service loses no order when nodes are killed, and stops on SIGTERM', ['example-process.mjs']],
   ['examples/orders: odradek chaos finds nothing', ['example-chaos.mjs']],
+  ...['rows deleted', 'a commit before', 'no deduplication', 'JSON null', 'a missing key', 'acks=1', 'the correct'].map(
+    (name) => [`examples/orders, planted: ${name}`, ['example-bugs.mjs', name]],
+  ),
 ]
 
 const ROUNDS = Number(process.env.ROUNDS ?? 1)
 const wanted = process.argv.slice(2)
 const isLeftOut = (name) =>
+  (name.includes('planted') && !wanted.includes('planted')) ||
   (name.startsWith('Confluent') && !wanted.includes('Confluent')) ||
   (process.env.EXCEPT && new RegExp(process.env.EXCEPT).test(name))
 const isWanted = (name) => !isLeftOut(name) && (wanted.length === 0 || wanted.some((part) => name.includes(part)))
@@ -110,7 +114,8 @@ function run(name, args, cwd, wrapper = []) {
   const env = { ...process.env, KAFKAJS_NO_PARTITIONER_WARNING: '1' }
   // A runner that does not end by itself shows that the broker has left something open.
   const [program, ...rest] = [...wrapper, process.execPath, ...args]
-  const { status, stdout, stderr } = spawnSync(program, rest, { cwd, env, encoding: 'utf8', timeout: 120_000 })
+  const timeout = name.includes('planted') ? 900_000 : 120_000
+  const { status, stdout, stderr } = spawnSync(program, rest, { cwd, env, encoding: 'utf8', timeout })
   report(name, status === 0, stdout + stderr)
 }
 

@@ -3,9 +3,12 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdtempSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Kafka } from 'kafkajs'
 import { startCluster } from 'odradek'
+import { openStore } from './src/store.js'
 
 const WAIT = { timeoutMs: 60_000 }
 
@@ -15,7 +18,8 @@ const cluster = await startCluster({
   topics: { orders: 3, invoices: 3, 'orders.dlq': 1 },
 })
 const env = { KAFKA_BOOTSTRAP_SERVERS: cluster.bootstrapServers, SCHEMA_REGISTRY_URL: cluster.schemaRegistryUrl }
-const service = spawn(process.execPath, ['src/main.js'], { env, stdio: 'inherit' })
+const DATABASE = join(mkdtempSync('check-'), 'orders.db')
+const service = spawn(process.execPath, ['src/main.js'], { env: { ...env, DATABASE }, stdio: 'inherit' })
 process.on('exit', () => service.kill('SIGKILL'))
 const exited = once(service, 'exit')
 
@@ -54,8 +58,9 @@ await cluster.waitForMessages('invoices', ({ key }) => ids.indexOf(key) >= 300, 
 service.kill('SIGTERM')
 assert.deepEqual(await exited, [0, null])
 
-// An order is committed if and only if it has an invoice: a clean stop leaves nothing to be handled twice.
+// An order is committed if and only if its invoice is sent or in the outbox: a clean stop leaves nothing to be handled twice.
 const invoiced = new Set((await cluster.messages('invoices')).map(({ key }) => key))
+for (const { key } of openStore(DATABASE).db.prepare('SELECT key FROM outbox').all()) invoiced.add(key)
 assert.deepEqual(
   ids.slice(0, 300).filter((id) => !invoiced.has(id)),
   [],

@@ -1,8 +1,8 @@
-import { Kafka, logLevel } from 'kafkajs'
+import { logLevel } from 'kafkajs'
 import { withBroker } from 'odradek/vitest'
 import { beforeEach, expect, vi } from 'vitest'
-import { createPublisher } from '../src/publisher.js'
 import { startService } from '../src/service.js'
+import { openStore } from '../src/store.js'
 import { invoices, orders } from './topics.js'
 
 const ORDERS = [
@@ -11,22 +11,33 @@ const ORDERS = [
 ].map((value) => ({ value }))
 
 const charge = vi.fn(async (order) => `payment-${order.id}`)
-beforeEach(() => void charge.mockReset())
+const store = openStore(':memory:')
 
 // All tests share the broker and the running service. A crash of the service fails its test.
 const test = withBroker({
   schemaRegistry: { schemas: { 'orders-value': 'order.avsc' } },
   topics: [orders, invoices, 'orders.dlq'],
   services: {
-    billing: ({ bootstrapServers, schemaRegistryUrl: registryUrl }) =>
-      startService({
-        brokers: [bootstrapServers],
-        registryUrl,
-        charge,
-        onFatal: console.error,
-        logLevel: logLevel.NOTHING,
-      }),
+    billing: {
+      start: ({ bootstrapServers, schemaRegistryUrl: registryUrl }) =>
+        startService({
+          brokers: [bootstrapServers],
+          registryUrl,
+          store,
+          relayMs: Number(process.env.RELAY_MS ?? 50),
+          charge,
+          onFatal: console.error,
+          logLevel: logLevel.NOTHING,
+        }),
+      // The service commits an order before its invoice is sent, so only the outbox shows when it has finished.
+      idle: () => store.unsent().length === 0,
+    },
   },
+})
+
+beforeEach(() => {
+  charge.mockReset()
+  store.db.exec('DELETE FROM billed')
 })
 
 /** Writes the orders in Avro, and waits until the service has finished with them. */
@@ -39,10 +50,32 @@ const keysOf = async (broker, topic) => (await broker.messages(topic)).map(({ ke
 
 test('each order gets an invoice', async ({ broker }) => {
   await placeOrders(broker)
-  expect((await broker.topic(invoices).messages()).map(({ value }) => value)).toEqual([
-    { orderId: 'order-1', cents: 1250, paymentId: 'payment-order-1' },
-    { orderId: 'order-2', cents: 800, paymentId: 'payment-order-2' },
+  expect(await broker.topic(invoices).messages()).toMatchObject([
+    { key: 'order-1', value: { orderId: 'order-1', cents: 1250, paymentId: 'payment-order-1' } },
+    { key: 'order-2', value: { orderId: 'order-2', cents: 800, paymentId: 'payment-order-2' } },
   ])
+})
+
+test('an order that comes twice is billed once', async ({ broker }) => {
+  await broker.topic(orders).produce(ORDERS)
+  await placeOrders(broker)
+  expect(charge).toHaveBeenCalledTimes(2)
+  expect(await keysOf(broker, 'invoices')).toEqual(['order-1', 'order-2'])
+})
+
+test('a tombstone of an order deletes its invoice', async ({ broker }) => {
+  await broker.topic(orders).produce(ORDERS)
+  await broker.produce('orders', [{ key: 'order-1', value: null }])
+  await broker.waitForIdle()
+  expect(await broker.topic(invoices).messages({ latest: true })).toMatchObject([{ key: 'order-2' }])
+})
+
+test('an order is billed although the database fails once', async ({ broker }) => {
+  vi.spyOn(store, 'bill').mockImplementationOnce(() => {
+    throw new Error('database is locked')
+  })
+  await placeOrders(broker)
+  expect(await keysOf(broker, 'invoices')).toEqual(['order-1', 'order-2'])
 })
 
 test('a charge that fails once is retried', async ({ broker }) => {
@@ -78,24 +111,12 @@ test('an invoice is stored once, although the response of the broker is lost', a
   expect(await keysOf(broker, 'invoices')).toEqual(['order-1', 'order-2'])
 })
 
-test('no order is committed while the broker refuses its invoice', async ({ broker }) => {
+test('an invoice stays in the outbox while the broker refuses it', async ({ broker }) => {
   const fault = broker.faults.error('Produce', 'NOT_ENOUGH_REPLICAS', { topic: 'invoices' })
   const handled = placeOrders(broker)
   await fault.hit(3)
-  expect(broker.activity.requests({ api: 'OffsetCommit' })).toEqual([])
+  expect(String(store.unsent()[0]?.message.key)).toBe('order-1')
   fault.remove()
   await handled
   expect(await keysOf(broker, 'invoices')).toEqual(['order-1', 'order-2'])
-})
-
-test('the next record is stored after the publisher has given up on a record that the broker stored', async ({
-  broker,
-}) => {
-  const kafka = new Kafka({ brokers: [broker.bootstrapServers], retry: { retries: 1 }, logLevel: logLevel.NOTHING })
-  const publisher = createPublisher(kafka)
-  broker.faults.error('Produce', 'REQUEST_TIMED_OUT', { handled: true, times: 2 })
-  await expect(publisher.send('invoices', { key: 'first', value: '{}' })).rejects.toThrow(/timed out/)
-  await publisher.send('invoices', { key: 'second', value: '{}' })
-  await publisher.close()
-  expect(await keysOf(broker, 'invoices')).toEqual(['first', 'second'])
 })

@@ -9,6 +9,8 @@ export interface HitOptions {
    * timeout expires. The default is the option `waitTimeoutMs`, and without that there is no timeout.
    */
   readonly timeoutMs?: Duration
+  /** Ends the wait, which then rejects with the reason of the signal. */
+  readonly signal?: AbortSignal | undefined
 }
 
 export interface FaultOptions {

@@ -157,7 +157,7 @@ async function pass(faults: readonly ActiveFault[], run: Run, request: unknown, 
   }
   if (effect.kind === 'disconnect') {
     if (fault.isHandled(handler)) await pass(others, run, complete, at)
-    throw new CloseConnection(fault.description)
+    throw Object.assign(new CloseConnection(fault.description), { isInjected: true })
   }
   if (fault.isHandled(handler)) await pass(others, run, parts.meant, at)
   const code = errorInVersion(handler, effect.code, context)

@@ -14,7 +14,7 @@ import type { AppendListener } from '../../replica/types.ts'
 import { IN_PROCESS } from '../handler.ts'
 import { isInternalTopic } from '../internal-topics.ts'
 import type { Exchange, Facts, Place } from '../witness/facts.ts'
-import { apiName, type Failure, isVisible, type Rights, withVisibleMessage } from '../witness/failure.ts'
+import { apiName, type Failure, INJECTED, isVisible, type Rights, withVisibleMessage } from '../witness/failure.ts'
 import { GroupNotes, type Membership } from './groups.ts'
 import { clientOf, Notebook, type NotebookOptions } from './notebook.ts'
 import { RecordNotes } from './records.ts'
@@ -116,7 +116,9 @@ export class JournalRecorder implements Facts {
     for (const part of [this.#notebook, this.#records, this.groups]) part.clear()
   }
 
-  #refused(link: Link, api: string, { error, message, topic, groupId, transactionalId, denial }: Failure): void {
+  #refused(link: Link, api: string, failure: Failure): void {
+    const { error, topic, groupId, transactionalId, denial } = failure
+    const message = failure.isInjected ? INJECTED : failure.message
     const notebook = this.#notebook
     // Several users can share a client. The message of a login names its user.
     const ofUser = api === LOGIN ? message : denialKey(denial)

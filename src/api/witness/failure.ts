@@ -48,7 +48,8 @@ export function withVisibleMessage<One extends Subjects & { readonly api: string
   // A claimed user may be a password that was typed into the wrong field.
   if (one.api === LOGIN && may.acls?.() === false) return { ...one, message: one.message?.replace(CLAIMED_USER, '') }
   const hasSubject = (one.topic ?? one.groupId ?? one.transactionalId) !== undefined
-  return hasSubject || one.api === LOGIN || may.topic === EVERYTHING ? one : { ...one, message: undefined }
+  const isHarmless = one.api === LOGIN || one.message === INJECTED
+  return hasSubject || isHarmless || may.topic === EVERYTHING ? one : { ...one, message: undefined }
 }
 
 export const visibleOf = <One extends Subjects & { readonly api: string }>(all: readonly One[], may: Rights): One[] =>
@@ -140,3 +141,6 @@ function pathTo(value: unknown, code: number): Fields[] | undefined {
   }
   return undefined
 }
+
+/** The message of a refusal in the journal that a test has injected. */
+export const INJECTED = 'an injected fault'

@@ -93,7 +93,7 @@ export class Witness {
     if (scene === undefined && this.#options.services.requests === undefined) return
     if (response instanceof CloseConnection) {
       this.#log(incoming, scene, startedMs, response.message)
-      this.closed(incoming, request)
+      this.closed(incoming, request, response.isInjected ? null : undefined)
       return
     }
     const { apiKey } = incoming.header
@@ -114,10 +114,11 @@ export class Witness {
     requests?.add(clock.wallMs(), header, bytes, clock.monotonicMs() - startedMs, failure, scene?.link.role)
   }
 
-  /** The broker closes a connection because of this request. */
-  closed(incoming: IncomingRequest, request: unknown, reason = UNTOLD_REASON): void {
+  /** The broker closes a connection because of this request. The reason is null if a test has injected that. */
+  closed(incoming: IncomingRequest, request: unknown, reason: string | null = UNTOLD_REASON): void {
     const scene = this.#sceneOf(incoming)
-    const failure = { error: `connection closed: ${reason}` }
+    const failure =
+      reason === null ? { error: 'connection closed', isInjected: true } : { error: `connection closed: ${reason}` }
     const exchange = { incoming, request, response: null, error: ErrorCode.NONE, failure }
     scene?.tell.answered(scene.link, exchange)
   }

@@ -22,6 +22,7 @@ export interface HttpExchange {
   readonly timeoutMs: number
   /** The maximum size of the response body. */
   readonly maxBytes: number
+  readonly signal?: AbortSignal | undefined
 }
 
 export const readUrl: ReadUrl = (url, post) =>
@@ -47,7 +48,7 @@ export const readUrl: ReadUrl = (url, post) =>
  */
 export const exchangeHttp = (url: URL, exchange: HttpExchange): Promise<{ status: number; body: Buffer }> =>
   withinTime(exchange.timeoutMs, async (signal) => {
-    const response = await send(url, exchange, signal)
+    const response = await send(url, exchange, exchange.signal ? AbortSignal.any([signal, exchange.signal]) : signal)
     return { status: response.statusCode!, body: await readStream(response, exchange.maxBytes) }
   })
 

@@ -28,6 +28,8 @@ function operation(route: Route): Command<InferredOptionTypes<typeof CONTROL_OPT
     (one) => {
       for (const name of namesInPath(route.path)) one.positional(kebab(name), { type: 'string' })
       for (const [name, field] of Object.entries(route.fields ?? {})) {
+        // Only the packages answer the questions that this field asks for.
+        if (name === 'idle') continue
         if (field.required) one.positional(kebab(name), optionOf(field))
         else one.option(kebab(name), optionOf(field))
       }

@@ -12,6 +12,7 @@ import { refuseFakedTicks } from './faked-ticks.ts'
 import type { LocalSecurity, localSecurity } from './local-security.ts'
 import { checkOptions, configTexts } from './option-checks.ts'
 import type { Config, SchemaRegistryOptions } from './option-types.ts'
+import { checkPermissions } from './permissions.ts'
 import { isDefinition, topicsToCreate } from './topics-option.ts'
 
 const MAX_PORT = 65_535
@@ -24,6 +25,7 @@ const MAX_PORT = 65_535
  */
 export async function commonSetup(options: CommonOptions) {
   refuseFakedTicks()
+  checkPermissions(options)
   const { config = {}, logLevel = 'error' } = options
   checkLogLevel(logLevel)
   const waitTimeoutMs = fromTemporal('waitTimeoutMs', 'duration', options.waitTimeoutMs)

@@ -1,13 +1,16 @@
 import { once } from 'node:events'
 import { StringDecoder } from 'node:string_decoder'
+import { stripVTControlCharacters } from 'node:util'
 import { spawn } from 'cross-spawn'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
+import { namesError } from '../../base/error-line.ts'
 import { ignoreWriteErrors } from '../../base/system/output.ts'
 import { endTree, killTree, type ProcessTree, processTree } from './process-tree.ts'
 import { whyNotStarted } from './user-command.ts'
 
-/** A report includes the most recent output of the user's command, up to this many characters. */
+/** A report includes the most recent output of the user's command, at least about this many characters. */
 const KEPT_OUTPUT = 10_000
+const KEPT_OF_LINE = 1000
 
 class CommandError extends ExpectedError {}
 
@@ -25,12 +28,13 @@ export interface Exit {
 /** Runs the user's command. Its output goes to standard error, so that standard output holds only the report. */
 export class Application {
   readonly name: string
-  /** The last part of what the command has printed since its latest start. */
-  output = ''
   pid: number | undefined
   readonly #command: readonly string[]
   readonly #variables: Variables
   readonly #onExit: (exit: Exit) => void
+  #tail = ''
+  /** The last line that names an error, of those that were cut from the tail. */
+  #cutError: string | undefined
   #tree: ProcessTree | undefined
   /** Whether the running command was sent a signal, so that its exit is expected. */
   #isSignalled = false
@@ -44,6 +48,23 @@ export class Application {
     this.#command = command
     this.#variables = variables
     this.#onExit = onExit
+  }
+
+  /** The last part of what the command has printed since its latest start, with the message of a long error. */
+  get output(): string {
+    return this.#cutError ? `${this.#cutError}\n  …${this.#tail}` : this.#tail
+  }
+
+  #keep(text: string): void {
+    this.#tail += text
+    const all = this.#tail
+    if (all.length <= 2 * KEPT_OUTPUT) return
+    // The cut lies at the end of a line if it can, since the indent tells the message of an error from its fields.
+    const lineEnd = all.indexOf('\n', all.length - KEPT_OUTPUT)
+    const cutAt = lineEnd < 0 ? all.length - KEPT_OUTPUT : lineEnd
+    const cut = stripVTControlCharacters(all.slice(0, cutAt)).split('\n')
+    this.#cutError = cut.map((line) => line.slice(0, KEPT_OF_LINE)).findLast(namesError) ?? this.#cutError
+    this.#tail = all.slice(cutAt)
   }
 
   /** Starts the command. @throws CommandError if it cannot be started */
@@ -60,14 +81,15 @@ export class Application {
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: process.platform !== 'win32',
     })
-    this.output = ''
+    this.#tail = ''
+    this.#cutError = undefined
     this.pid = child.pid
     for (const stream of [child.stdout!, child.stderr!]) {
       const decoder = new StringDecoder()
       stream.on('data', (chunk: Buffer) => {
         ignoreWriteErrors(process.stderr).write(chunk)
         const text = decoder.write(chunk)
-        this.output = (this.output + text).slice(-KEPT_OUTPUT)
+        this.#keep(text)
         onOutput?.(text)
       })
     }

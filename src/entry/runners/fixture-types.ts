@@ -19,6 +19,15 @@ interface ServiceBase<Running, Instance> {
   groups?: readonly (string | RegExp)[]
   /** A URL that must answer with a status below 500, or a function that must neither throw nor return false. */
   ready?: string | URL | ((instance: IfKnown<Instance>, running: Running) => unknown)
+  /**
+   * Says that the service has no work left beyond its uncommitted records, such as rows in an outbox. It is a function
+   * that returns true or false, or a URL that answers 200 or 503, or `true` if the service finishes all work before it
+   * commits. If each service has it, `waitForIdle` and the end of a test need no quiet time.
+   *
+   * With it, as for a service that is a function, `groups` is by default the name of the service, and a function without
+   * parameters that `start` returns stops it.
+   */
+  idle?: true | string | URL | ((instance: IfKnown<Instance>, running: Running) => boolean | PromiseLike<boolean>)
 }
 
 /** A service in the process of the tests. */
@@ -71,7 +80,7 @@ export interface FixtureOptions<Running, Name extends string = string, Instances
   between?: 'clear' | 'reset' | 'nothing'
   /**
    * The time without writes for which the end of a test waits, and the default of `waitForIdle`. Without it, the end of a
-   * test waits 100 ms if a service is a command or has no group.
+   * test waits 100 ms if a service without `idle` is a command or has no group.
    */
   quietMs?: Duration
   /** Whether a warning that tests may affect each other fails the test that causes it. Default: true with services. */

@@ -2,7 +2,7 @@
 import type { TestRun } from '../../tools/controls/test-run.ts'
 import type { Running } from '../library/common.ts'
 import type { ServiceOption, Variables } from './fixture-types.ts'
-import { whyNoAnswer } from './ready-url.ts'
+import { isIdleAt, whyNoAnswer } from './ready-url.ts'
 
 export interface InstanceHost {
   readonly running: Running
@@ -47,7 +47,17 @@ export async function startInstance(
   }
   if (option.command !== undefined) return (await import('./command.ts')).startCommand(name, option, host, onExit)
   const value = await option.start(running)
-  return { value, stop: option.stop ? () => option.stop!(value) : disposalOf(value) }
+  // An application of Express is a function too, but has parameters.
+  const returned = option.idle && typeof value === 'function' && value.length === 0 ? () => value() : undefined
+  return { value, stop: option.stop ? () => option.stop!(value) : (disposalOf(value) ?? returned) }
+}
+
+export const idleOf = (option: ServiceOption<Running>) => (typeof option === 'function' ? undefined : option.idle)
+
+/** Asks the option `idle` once. */
+export function askIdle(option: ServiceOption<Running>, { value }: Instance, running: Running): unknown {
+  const idle = idleOf(option)!
+  return idle === true || (typeof idle === 'function' ? idle(value as never, running) : isIdleAt(idle))
 }
 
 /** Asks the option `ready` once. */

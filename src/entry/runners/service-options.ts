@@ -5,11 +5,12 @@ import { noSuch } from '../../base/words.ts'
 import { ConfigError } from '../library/errors.ts'
 import { checkEnvironment } from './environment.ts'
 
-const OF_START = ['start', 'stop', 'groups', 'ready']
-const OF_COMMAND = ['command', 'cwd', 'env', 'groups', 'ready']
+const OF_START = ['start', 'stop', 'groups', 'ready', 'idle']
+const OF_COMMAND = ['command', 'cwd', 'env', 'groups', 'ready', 'idle']
 
 const isFunction = (value: unknown): boolean => typeof value === 'function'
 const isText = (value: unknown): boolean => typeof value === 'string'
+const isUrl = (value: unknown): boolean => /^https?:\/\//.test(String(value)) && URL.canParse(String(value))
 
 const RULES: Readonly<Record<string, readonly [holds: (value: unknown) => boolean, expected: string]>> = {
   start: [isFunction, 'a function'],
@@ -22,9 +23,10 @@ const RULES: Readonly<Record<string, readonly [holds: (value: unknown) => boolea
     (value) => Array.isArray(value) && value.every((one) => isText(one) || isRegExp(one)),
     "a list of group ids or patterns, such as ['billing', /^mailer-/]",
   ],
-  ready: [
-    (value) => isFunction(value) || (/^https?:\/\//.test(String(value)) && URL.canParse(String(value))),
-    'a URL such as http://localhost:3000/health, or a function',
+  ready: [(value) => isFunction(value) || isUrl(value), 'a URL such as http://localhost:3000/health, or a function'],
+  idle: [
+    (value) => value === true || isFunction(value) || isUrl(value),
+    'a function, a URL such as http://localhost:3000/idle, or true for a service that finishes its work before it commits',
   ],
 }
 

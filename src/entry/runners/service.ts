@@ -1,9 +1,10 @@
 import { pause } from '../../base/time.ts'
+import type { IdleService } from '../../tools/controls/application/idleness.ts'
 import type { GroupEntry, Trouble, WatchedService } from '../../tools/controls/isolation/settler.ts'
 import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../tools/local-cluster/waits.ts'
 import type { Running } from '../library/common.ts'
 import type { ServiceControls, ServiceOption } from './fixture-types.ts'
-import { type Instance, type InstanceHost, startInstance, whyNotReady } from './instance.ts'
+import { askIdle, type Instance, type InstanceHost, idleOf, startInstance, whyNotReady } from './instance.ts'
 import { ServiceGroups } from './service-groups.ts'
 
 const START_WITHIN_MS = 60_000
@@ -49,7 +50,7 @@ export class Service implements WatchedService {
     this.#host = host
     this.groups = new ServiceGroups(
       name,
-      typeof option === 'function' ? [name] : (option.groups ?? []),
+      typeof option === 'function' ? [name] : (option.groups ?? (option.idle ? [name] : [])),
       host.run.sources,
     )
     const latest = (): unknown => this.#latest?.value
@@ -96,12 +97,24 @@ export class Service implements WatchedService {
 
   /** Whether it may get work that no commit shows, such as an HTTP request whose send it does not await. */
   get needsQuiet(): boolean {
-    return this.#option.command !== undefined || this.groups.entries.length === 0
+    return !this.hasIdle && (this.#option.command !== undefined || this.groups.entries.length === 0)
+  }
+
+  get hasIdle(): boolean {
+    return idleOf(this.#option) !== undefined
+  }
+
+  /** Undefined if it lacks the option `idle`, or cannot answer. */
+  get asIdleService(): IdleService | undefined {
+    const instance = this.#instance
+    if (!(this.hasIdle && instance) || this.hasExited || this.isExcused || this.#isStarting) return undefined
+    const ask = () => askIdle(this.#option, instance, this.#host.running)
+    return { name: this.name, groupIds: [...this.groups.current.keys()], ask }
   }
 
   /** Whether its option `groups` may have been forgotten. */
   get omitsGroups(): boolean {
-    return typeof this.#option !== 'function' && this.#option.groups === undefined
+    return typeof this.#option !== 'function' && this.#option.groups === undefined && !this.hasIdle
   }
 
   get hasExited(): boolean {
@@ -175,8 +188,8 @@ export class Service implements WatchedService {
     await this.#awaitGroups(timeoutMs).catch((error: Error) => {
       if (!(error instanceof WaitTimeout)) throw error
       const problem =
-        typeof this.#option === 'function'
-          ? `${name} must be the group id of its service, which has not joined. For another group or none, write ${name}: { start, stop, groups }`
+        typeof this.#option === 'function' || this.#option.groups === undefined
+          ? `${name} must be the group id of its service, which has not joined. For another group or none, ${this.hasIdle ? "give it groups: ['another'] or groups: []" : `write ${name}: { start, stop, groups }`}`
           : `${name} has not joined all of its groups. List only those that join at its start, and not at its first request`
       throw new WaitTimeout(`services: ${problem}. If it needs more time, raise waitTimeoutMs. ${error.message}`)
     })

@@ -1,5 +1,6 @@
 import { temporaryDirectoryOf } from '../../base/system/temporary-directory.ts'
 import { fromTemporal } from '../../base/temporal.ts'
+import type { Idleness } from '../../tools/controls/application/idleness.ts'
 import { contentsOf } from '../../tools/controls/isolation/service-health.ts'
 import { type EndedTest, type Outcome, Settler, type Step, strictText } from '../../tools/controls/isolation/settler.ts'
 import type { Report } from '../../tools/controls/report/report.ts'
@@ -69,6 +70,7 @@ export class Session {
       const host = { running, run, variables, listing, waitTimeoutMs }
       for (const [name, option] of Object.entries(services)) this.#services.push(new Service(name, option, host))
       for (const { name, controls } of this.#services) this.controls[name] = controls
+      run.defaults.idleness = idlenessOf(this.#services)
       await this.#startServices()
       this.noteContents()
     } catch (error) {
@@ -114,8 +116,11 @@ export class Session {
     await this.run.finishWrites()
     const test = { title, hasFailed, awaitsCommits: false, quietMs: this.#quietMs }
     // Its only write may be on its way.
-    if (contentsOf(this.run.sources.view) === this.#contents) await this.#settler.settle([], test)
+    const idle = this.#settler.watchIdle(this.run.defaults.idleness)
+    const isIdle = (await idle.areAllIdle()) && idle.failures.size === 0
+    if (isIdle && contentsOf(this.run.sources.view) === this.#contents) await this.#settler.settle([], test)
     const hasLeftTrace =
+      !isIdle ||
       contentsOf(this.run.sources.view) !== this.#contents ||
       this.running.faults.list().length > 0 ||
       this.#settler.nodeLoss.hasHappened ||
@@ -145,14 +150,16 @@ export class Session {
       const stopsAll = this.#step === 'reset' && services.every(({ canStop }) => canStop)
       // A reset that only brings back the seeds does not excuse a service that hangs.
       const awaitsCommits = between !== 'reset' && between !== 'nothing'
-      const test = { title, hasFailed, awaitsCommits, quietMs: this.#quietMs, stopsAll, isStrict }
+      // Rows in a database outlast a reset.
+      const idleness = between === 'nothing' ? undefined : run.defaults.idleness
+      const test = { title, hasFailed, awaitsCommits, quietMs: this.#quietMs, stopsAll, isStrict, idleness }
       if (run.sources.view.hasBroker)
         for (const service of services) if (!service.isRunning || service.hasExited) await service.groups.removeDead()
       const mends = services.length > 0 && between !== 'nothing'
       const outcome = await (mends ? this.#settler.endTest(services, test) : this.#settler.settle(services, test))
       const crashed = markSpent(services, outcome)
       const doubts = [...outcome.doubts, ...(await this.#judgeLeftovers(test))]
-      const failures = [...Array.from(crashed, crashText), ...doubts.map(strictText)]
+      const failures = [...Array.from(crashed, crashText), ...outcome.failures, ...doubts.map(strictText)]
       if (report === undefined && failures.length === 0) return undefined
       const crash = report ? undefined : failures.join('\n')
       return { crash, report: this.#complete(report ?? (await run.report()), outcome.causes) }
@@ -244,7 +251,7 @@ export class Session {
     for (let left = this.#services; left.some(({ isSpent }) => isSpent);) {
       await this.#stop(left.filter(({ isSpent }) => isSpent))
       left = left.filter(({ isSpent }) => !isSpent)
-      const test = { title: undefined, hasFailed: false, awaitsCommits: true, quietMs: 0 }
+      const test = { title: undefined, hasFailed: false, awaitsCommits: true, quietMs: 0, idleness: idlenessOf(left) }
       if (this.#step.startsWith('clear')) markSpent(left, await this.#settler.settle(left, test))
     }
   }
@@ -265,6 +272,11 @@ export class Session {
     await stopAll(services, this.run)
   }
 }
+
+const idlenessOf = (services: readonly Service[]): Idleness => ({
+  isComplete: services.length > 0 && services.every(({ hasIdle }) => hasIdle),
+  services: () => services.flatMap(({ asIdleService }) => asIdleService ?? []),
+})
 
 /** Marks the services that need a new instance, and returns those whose crash fails the test. */
 function markSpent(services: readonly Service[], { troubles }: Outcome<Service>): Set<Service> {

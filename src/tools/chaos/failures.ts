@@ -197,17 +197,39 @@ async function restartAllNodes({ cluster, begin }: FailureContext): Promise<unde
   }
 }
 
+function killApplication(context: FailureContext): Promise<undefined> {
+  const text = 'the application was killed and started again'
+  return killAndRestart(context, (kill) => context.pacing.atWorstMoment(() => kill(text)))
+}
+
+/** A request that was still in a buffer of the dead process is never handled. */
+const killBefore =
+  (step: 'send' | 'commit', api: 'Produce' | 'OffsetCommit'): Failure =>
+  (context) =>
+    killAndRestart(context, (kill) =>
+      context.pacing.atRequest(step, () =>
+        whileInEffect([context.cluster.faults.disconnect(api)], () =>
+          kill(`the application was killed before a ${step} was stored, and started again`),
+        ),
+      ),
+    )
+
+/** They follow each planned kill. The first loses what is already marked as sent, and the second repeats input. */
+export const FURTHER_KILLS = [killBefore('send', 'Produce'), killBefore('commit', 'OffsetCommit')]
+
 /**
- * Kills the application and starts it again. Its old group members are removed before the restart, which saves waiting
- * for their session timeout.
+ * Kills the application when `aim` says so, and starts it again. Its old group members are removed before the restart,
+ * which saves waiting for their session timeout.
  */
-async function killApplication(context: FailureContext): Promise<undefined> {
-  const { cluster, recorder, application, begin, holdMs, pacing } = context
+async function killAndRestart(
+  { cluster, recorder, application, begin, holdMs, pacing }: FailureContext,
+  aim: (kill: (text: string) => Promise<void>) => Promise<void>,
+): Promise<undefined> {
   if (application === undefined) return
   let isKilled = false
-  await pacing.atWorstMoment(() => {
+  await aim((text) => {
     isKilled = true
-    begin('the application was killed and started again')
+    begin(text)
     recorder.applicationKilled()
     return application.kill()
   })

@@ -20,6 +20,16 @@ const NUMBERS_PER_FEED = 100_000_000
 /** How many records at the end of a partition are searched for the numbers of an earlier run. */
 const SEARCHED_RECORDS = 1000
 
+/** Leaves room for the numbers of a run below those of the next feed. All numbers fit a 32-bit integer. */
+const FIRST_NUMBERS = 90_000_000
+
+/**
+ * An application may remember the ids of an earlier run in its database, and rightly ignore them. So the numbers begin at
+ * a count that follows the clock faster than the feed does.
+ */
+export const firstNumber = (wallMs: number, rate: number): number =>
+  1 + ((Math.floor(wallMs) * Math.ceil(rate / 1000)) % FIRST_NUMBERS)
+
 /** The records that wait for one partition. Each partition is written separately, so its outage delays no other. */
 interface Lane {
   readonly waiting: PlacedRecord[]
@@ -41,8 +51,8 @@ export class Feed {
   #isStopped = false
 
   /** @param index the position of this feed among those of the run */
-  constructor({ view, system }: Pick<ObservedCluster, 'view' | 'system'>, source: FeedSource, index = 0) {
-    this.#lastNumber = source.records === undefined ? index * NUMBERS_PER_FEED : 0
+  constructor({ view, system }: Pick<ObservedCluster, 'view' | 'system'>, source: FeedSource, index = 0, first = 1) {
+    this.#lastNumber = first - 1 + (source.records === undefined ? index * NUMBERS_PER_FEED : 0)
     this.topic = source.topic
     this.#source = source
     this.#system = system
@@ -62,7 +72,7 @@ export class Feed {
     await this.#prepareWrite(
       await this.#schemas.encode(
         topic,
-        this.#records.map((record, at) => numbered(record, at + 1)),
+        this.#records.map((record, at) => numbered(record, this.#lastNumber + at + 1)),
       ),
     )
   }

@@ -123,6 +123,22 @@ export class Pacing {
     await killing
   }
 
+  /** Calls `kill` as an output or a commit arrives, before it is handled, unless the application sends none. */
+  async atRequest(aim: 'send' | 'commit', kill: () => Promise<void>): Promise<void> {
+    const { partitions, groups } = this.#history
+    const written = partitions.filter(({ producers }) => producers.size > 0).map(({ topic }) => topic)
+    const outputs = this.#settings.rules.expect.flatMap(({ outputs }) => outputs).filter((one) => written.includes(one))
+    if (aim === 'send' ? written.length === 0 : [...groups.values()].every(({ lastCommitMs }) => lastCommitMs < 0))
+      return
+    let killing: Promise<void> | undefined
+    const isAimedAt: StepTest = (step, { partition }) =>
+      step === aim && (partition === undefined || outputs.length === 0 || outputs.includes(partition.topic))
+    await this.#atStep(isAimedAt, (isHit) => {
+      if (isHit && !this.#isCancelled()) killing = kill()
+    })
+    await killing
+  }
+
   /**
    * Calls `cutOff` when a batch arrives for a partition that is written without acks=all. A consumer gets no input while
    * a replica is cut off, so it would write nothing later that could be lost.
@@ -134,19 +150,19 @@ export class Pacing {
   }
 
   /** Calls `act` once: during the first step that passes the test, or else when no such step is to be expected. */
-  async #atStep(isAimedAt: StepTest | undefined, act: () => void): Promise<void> {
+  async #atStep(isAimedAt: StepTest | undefined, act: (isHit: boolean) => void): Promise<void> {
     let hasActed = false
     this.#history.onStep = (step, place = {}) => {
       if (hasActed || !isAimedAt?.(step, place)) return
       hasActed = true
-      act()
+      act(true)
     }
     try {
       if (isAimedAt !== undefined) await this.#within(STEP_WITHIN_MS, () => hasActed)
     } finally {
       this.#history.onStep = undefined
     }
-    if (!hasActed) act()
+    if (!hasActed) act(false)
   }
 
   /** The input topics that the user has named. */

@@ -2,8 +2,8 @@ import type { ChaosOptions, ChaosReport } from './controls.ts'
 import { ChaosError, type ChaosTarget, DisruptedCluster } from './disrupted-cluster.ts'
 import { NEAR_MS } from './evidence/failures.ts'
 import { Recorder } from './evidence/recorder.ts'
-import { FAILURES, type FailureContext, type KillableApplication } from './failures.ts'
-import { Feed } from './feed.ts'
+import { FAILURES, type FailureContext, FURTHER_KILLS, type KillableApplication } from './failures.ts'
+import { Feed, firstNumber } from './feed.ts'
 import { type ChaosSettings, chaosSettings } from './options.ts'
 import { Pacing } from './pacing.ts'
 import { failureLine, verdictText } from './report.ts'
@@ -53,8 +53,9 @@ export class ChaosRun {
     const stallMs = Math.max(patienceMs - CATCH_UP_CHECK_MS, patienceMs / 2)
     this.recorder = new Recorder(target.observed, { ...rules, stallMs })
     this.#pacing = new Pacing(this.#cluster, this.recorder.history, settings, () => this.#isCancelled)
+    const first = firstNumber(target.observed.system.clock.wallMs(), settings.feedRate)
     this.#feeds = settings.feeds.map(
-      (source, index) => new Feed({ ...target.observed, view: this.#cluster.view }, source, index),
+      (source, index) => new Feed({ ...target.observed, view: this.#cluster.view }, source, index, first),
     )
   }
 
@@ -181,15 +182,21 @@ export class ChaosRun {
       if (this.#isCancelled || this.#isFeedRefused) break
       // If the planned failure has nothing to disrupt, it is skipped, and the next failure follows without a pause.
       hasRested = !(await this.#cause(planned))
-      if (!hasRested) leftMs -= planned.costMs
+      if (hasRested) continue
+      leftMs -= planned.costMs
+      if (planned.kind === 'application killed') await this.#killFurther(planned)
     }
+  }
+
+  async #killFurther(planned: PlannedFailure): Promise<void> {
+    for (const kill of FURTHER_KILLS) if (!this.#isFeedRefused) await this.#cause(planned, kill)
   }
 
   /**
    * Injects a failure and waits until the cluster has recovered. Resolves with false if the failure was skipped because
    * it could not have affected the application.
    */
-  async #cause(planned: PlannedFailure): Promise<boolean> {
+  async #cause(planned: PlannedFailure, failure = FAILURES[planned.kind]): Promise<boolean> {
     const { recorder } = this
     const { application, onFailure } = this.#hooks
     let end: ((outcome: string) => Promise<void>) | undefined
@@ -203,7 +210,7 @@ export class ChaosRun {
       }
     }
     const context = { ...planned, cluster: this.#cluster, recorder, application, begin, pacing: this.#pacing }
-    const outcome = await FAILURES[planned.kind](context)
+    const outcome = await failure(context)
     await this.#cluster.recover()
     await end?.(outcome ?? '')
     return end !== undefined

@@ -1,3 +1,4 @@
+import type { WaitOptions } from '../local-cluster/types.ts'
 import { WaitTimeout } from '../local-cluster/waits.ts'
 
 /**
@@ -11,6 +12,8 @@ export function withCallSite<Args extends unknown[], Result>(
     const site: { stack?: string } = {}
     Error.captureStackTrace(site, called)
     return control(...args).catch((error: Error) => {
+      // The reason of a signal belongs to its owner, and may end many waits.
+      if (args.some((one) => (one as WaitOptions | undefined)?.signal?.reason === error)) throw error
       const frames = String(site.stack).replace(/^.*/, '')
       // The frames of another error may be of the test too, as when its predicate has thrown.
       if (error instanceof WaitTimeout) error.stack = `${error.name}: ${error.message}${frames}`

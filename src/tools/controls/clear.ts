@@ -7,7 +7,7 @@ import { tryListGroups } from '../client/groups.ts'
 import { isInternal } from '../client/internal-topics.ts'
 import { type ClusterView, type Leader, transactionsOf } from '../local-cluster/cluster-view.ts'
 import { connectionTo } from '../local-cluster/local-connection.ts'
-import { checkNames, checkOptionNames, DEFAULT_TIMEOUT_MS } from '../local-cluster/waits.ts'
+import { checkNames, checkOptionNames, DEFAULT_TIMEOUT_MS, WAIT_OPTIONS } from '../local-cluster/waits.ts'
 import type { ClearOptions, WaitOptions } from './controls.ts'
 import { heldBack } from './waits/message-waits.ts'
 
@@ -19,7 +19,7 @@ export const isTestContext = (given: unknown): boolean =>
 
 /** @throws TypeError, RangeError */
 export function topicsToClear(view: ClusterView, options: Named<ClearOptions>): TopicImage[] {
-  checkOptionNames(options, ['topics', 'timeoutMs'])
+  checkOptionNames(options, ['topics', ...WAIT_OPTIONS])
   checkNames('topics', options.topics, 'orders')
   const topics = options.topics?.map((name) => view.topic(name)) ?? view.topics.filter((topic) => !isOfBroker(topic))
   const own = topics.find(isOfBroker)

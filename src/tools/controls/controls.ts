@@ -162,7 +162,7 @@ export interface IdleWaitOptions extends WaitOptions {
   readonly groups?: readonly string[] | undefined
   /** Topics whose lag, writes and transactions do not count, such as a heartbeat. */
   readonly ignoreTopics?: readonly TopicName[] | undefined
-  /** For how many milliseconds nothing may be written after the last commit. The default is 100. */
+  /** For how many milliseconds nothing may be written after the last commit: by default 100, or 0 if each service has `idle`. */
   readonly quietMs?: Duration | undefined
 }
 
@@ -329,8 +329,8 @@ export interface TestControls {
   waitForNoLag(groupId: string, options?: LagWaitOptions): Promise<CommittedOffset[]>
   /**
    * Resolves when, at one moment, every group with members has committed all records of its topics, no transaction is
-   * open, and nothing has been written for a short time. A group that `waitForGroup` has declared as a service must be
-   * running. By default it rejects after 10 seconds.
+   * open, and each service of the fixture says that it is `idle`. Without that, nothing must have been written for a
+   * short time. A group that `waitForGroup` has declared as a service must be running. By default it rejects after 10 seconds.
    */
   waitForIdle(options?: IdleWaitOptions): Promise<void>
   /**

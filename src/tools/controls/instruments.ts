@@ -24,11 +24,12 @@ import {
   lateBroker,
   lateForReplacement,
 } from '../local-cluster/readiness.ts'
-import { checkOptionNames, Waits } from '../local-cluster/waits.ts'
+import { checkOptionNames, checkSignal, WAIT_OPTIONS, Waits } from '../local-cluster/waits.ts'
 import { hasBinaryFormat, type StatedFormats, statedOf } from '../records/stated-formats.ts'
 import { ActivityLog } from './activity.ts'
 import type { GroupSources } from './application/group-progress.ts'
 import { IdleWarnings } from './application/idle-warnings.ts'
+import { NO_IDLENESS } from './application/idleness.ts'
 import { KnownGroups } from './application/known-groups.ts'
 import { busyAtClearText, findBusy, goneLines, goneServices } from './application/services.ts'
 import { withCallSite, withCallSites } from './call-site.ts'
@@ -158,8 +159,9 @@ export class Instruments {
     this.#cleared = new ClearedOffsets(this.#view)
     this.#faults = new InjectedFaults({
       onUnused: ({ description }) => logger.warn('no request hit a fault', { fault: description }),
-      wait: withCallSite((hit, progress, waitOptions) => {
-        checkOptionNames(waitOptions, ['timeoutMs'])
+      wait: withCallSite(async (hit, progress, waitOptions) => {
+        checkOptionNames(waitOptions, WAIT_OPTIONS)
+        checkSignal(waitOptions)
         this.#comingWrites.beginWatch()
         return waits.for(hit, progress, this.#timed(waitOptions))
       }),
@@ -203,6 +205,7 @@ export class Instruments {
         data: new DataClaim(system.disk, options.dataDirs),
         initialData: options.initialData,
         report: () => this.#report(),
+        waitForIdle: (...args) => this.#waitForIdle(...args),
         system,
         logger,
         isWriting: () => this.#writes > 0,
@@ -307,6 +310,14 @@ export class Instruments {
     return { ...options, quietMs: options.quietMs ?? quietMs }
   }
 
+  #waitForIdle(options: IdleWaitOptions | undefined, idleness = this.#defaults.idleness ?? NO_IDLENESS): Promise<void> {
+    const { isStrict = false } = this.#defaults
+    return waitForIdle(
+      { ...this.#sources, clock: this.#system.clock, warnings: this.#idleWarnings, isStrict, idleness },
+      this.#withQuiet(this.#timed(withTopicNames(options))),
+    )
+  }
+
   async #produce(name: string, given: unknown, create?: TopicSettings): Promise<ProducedRecord[]> {
     const view = this.#view
     this.#idleWarnings.expectWrites()
@@ -324,25 +335,28 @@ export class Instruments {
 
   async #findings(options?: FindingsOptions): Promise<Finding[]> {
     const { findingsOf } = await import('./findings.ts')
-    return findingsOf(this.#view, this.#system, this.#options.members !== undefined, options)
+    const view = this.#view
+    return view.despiteKills(() => findingsOf(view, this.#system, this.#options.members !== undefined, options))
   }
 
   async #report(): Promise<Report> {
-    return (await import('./report/report.ts')).reportOf({
-      ...this.#sources,
-      since: this.#notes.since,
-      warnings: this.#notes.warnings,
-      readAsText: [...this.#notes.readAsText],
-      listedTopics: this.#options.initialData().topics.map(({ name }) => name),
-      findings: () => this.#findings(),
-    })
+    const { reportOf } = await import('./report/report.ts')
+    return this.#view.despiteKills(() =>
+      reportOf({
+        ...this.#sources,
+        since: this.#notes.since,
+        warnings: this.#notes.warnings,
+        earlyIdle: this.#idleWarnings.guess,
+        readAsText: [...this.#notes.readAsText],
+        listedTopics: this.#options.initialData().topics.map(({ name }) => name),
+        findings: () => this.#findings(),
+      }),
+    )
   }
 
   #createControls(): Omit<TestControls, 'topic'> {
     const view = this.#view
-    const { clock } = this.#system
     const snapshots = new Snapshots(view, this.#shift)
-    const warnings = this.#idleWarnings
     const noteRead = (topic: string, options: { decode?: boolean } | undefined): string => {
       if (!options?.decode && hasBinaryFormat(statedOf(view.formats, topic))) this.#notes.readAsText.add(topic)
       return topic
@@ -372,20 +386,16 @@ export class Instruments {
         )) as TestControls['waitForMessages'],
       waitForGroup: (groupId, options) => waitForGroup(sources, this.#positions, groupId, this.#timed(options)),
       expectStop: (groupId) => expectStop(sources, groupId),
-      waitForIdle: (options) =>
-        waitForIdle(
-          { ...sources, clock, warnings, isStrict: this.#defaults.isStrict === true },
-          this.#withQuiet(this.#timed(withTopicNames(options))),
-        ),
+      waitForIdle: (options) => this.#waitForIdle(options),
       waitForNoLag: (groupId, options) => waitForNoLag(sources, groupId, this.#timed(withTopicNames(options))),
       waitForPartition: (topic, index, options) =>
         waitForPartition(view, nameOfTopic(topic), index, this.#timed(options)),
-      moveLeader: (topic, ...args) => moveLeader(view, nameOfTopic(topic), ...args),
+      moveLeader: (topic, ...args) => view.changing('moveLeader()', moveLeader(view, nameOfTopic(topic), ...args)),
       clear: (options = {}) =>
         this.#inTurn(() => this.#clear(this.#timed(isTestContext(options) ? {} : withTopicNames(options)))),
       // Other keys are not refused, since `beforeEach(broker.reset)` passes the context of the test runner.
       reset: (options: ResetOptions = {}) => this.#inTurn(() => this.#reset(options?.nodes === true)),
-      snapshot: (name = DEFAULT_SNAPSHOT) => this.#inTurn(() => snapshots.take(name)),
+      snapshot: (name = DEFAULT_SNAPSHOT) => this.#inTurn(() => view.changing('snapshot()', snapshots.take(name))),
       restore: (name = DEFAULT_SNAPSHOT) =>
         this.#inTurn(async () => {
           await this.#endDisruptions()
@@ -459,7 +469,7 @@ export class Instruments {
       await pause.during(async () => {
         await view.waits.atMost(CREATED_WITHIN_MS, () => !pause.mayCreateTopics)
         const { aheadMs } = this.#shift
-        await replace().finally(() => {
+        await view.changing(control, replace()).finally(() => {
           this.#known.reset()
           this.#beginTest(control)
           this.#idleWarnings.expectWrites()

@@ -23,7 +23,10 @@ export const isShareGroup = (view: ClusterView, groupId: string): boolean => coo
  * Returns a share group's stored state for each partition that has state. Returns an empty list if the group is not a
  * share group.
  */
-export async function shareProgress(view: ClusterView, groupId: string): Promise<ShareProgress[]> {
+export const shareProgress = (view: ClusterView, groupId: string): Promise<ShareProgress[]> =>
+  view.despiteKills(() => readProgress(view, groupId))
+
+async function readProgress(view: ClusterView, groupId: string): Promise<ShareProgress[]> {
   const broker = coordinatorOf(view, groupId)
   const topics = broker?.groups.shares.offsets.partitionsOf(groupId)
   if (!broker || !Array.isArray(topics)) return []

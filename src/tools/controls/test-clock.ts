@@ -36,8 +36,8 @@ export function testClock(view: ClusterView, warnings: Pick<Logger, 'warn'>, tim
       const nowMs = time.wallMs()
       const ofLogs = await settle(view, () => expiringTransaction(view, nowMs) ?? staleHighWatermark(view))
       for (const left of [ofIsrs, ofLogs]) if (left) warnings.warn(`the clock has advanced, but ${left}`)
-      await Promise.all(view.nodes().map(cleanLogs))
-      if (view.brokers.some(({ tiering }) => tiering !== undefined)) await applyTiering(view)
+      await view.despiteKills(() => Promise.all(view.nodes().map(cleanLogs)))
+      if (view.brokers.some(({ tiering }) => tiering !== undefined)) await view.despiteKills(() => applyTiering(view))
     }),
   }
 }

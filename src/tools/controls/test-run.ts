@@ -3,7 +3,8 @@ import type { System } from '../../base/ports.ts'
 import { endOfTurn } from '../../base/time.ts'
 import type { InitialData } from '../initial-data/initial-data.ts'
 import { Waits } from '../local-cluster/waits.ts'
-import type { TestControls } from './controls.ts'
+import type { Idleness } from './application/idleness.ts'
+import type { IdleWaitOptions, TestControls } from './controls.ts'
 import type { DataClaim } from './isolation/data-claim.ts'
 import type { HealthSources } from './isolation/service-health.ts'
 import type { TestNotes } from './isolation/test-notes.ts'
@@ -17,6 +18,7 @@ export interface WaitDefaults {
   quietMs?: number | undefined
   /** Whether the running test is strict. */
   isStrict?: boolean
+  idleness?: Idleness
 }
 
 /** What the fixtures for test runners need beyond the public controls. */
@@ -27,6 +29,8 @@ export interface TestRun {
   readonly defaults: WaitDefaults
   readonly data: DataClaim
   initialData(): InitialData
+  /** The control of that name, for services of which this process has no fixture. */
+  waitForIdle(options: IdleWaitOptions, idleness: Idleness): Promise<void>
   /** Makes all waits fail within the milliseconds that `leftMs` returns, unless it returns undefined. */
   limitWaits(leftMs: () => number | undefined): void
   /** Warns of each wait that is pending, so that the report has it. */
@@ -51,7 +55,10 @@ export interface TestRun {
 export const testRuns = new WeakMap<TestControls['faults'], TestRun>()
 
 interface TestRunOptions
-  extends Pick<TestRun, 'sources' | 'system' | 'notes' | 'defaults' | 'data' | 'initialData' | 'report'> {
+  extends Pick<
+    TestRun,
+    'sources' | 'system' | 'notes' | 'defaults' | 'data' | 'initialData' | 'report' | 'waitForIdle'
+  > {
   readonly logger: Pick<Logger, 'warn'>
   /** Whether a call of `produce` has not ended. */
   isWriting(): boolean

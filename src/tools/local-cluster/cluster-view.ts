@@ -9,7 +9,7 @@ import type { BrokerPart } from '../../node/broker/broker-part.ts'
 import type { NodeComponents } from '../../node/node-components.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { NO_FORMATS, type StatedFormats } from '../records/stated-formats.ts'
-import type { Waits } from './waits.ts'
+import { DEFAULT_TIMEOUT_MS, unlessInterrupted, type Waits } from './waits.ts'
 
 /** The leader of a partition. */
 export interface Leader {
@@ -196,6 +196,34 @@ export class ClusterView {
     return this.waits.until(look, () =>
       this.findController() ? 'no broker reaches the active controller' : 'there is no active controller',
     )
+  }
+
+  /** Rejects with Interrupted if one of the partitions that `work` reads loses its node, or is deleted. */
+  reading<T>(partitions: readonly Partition[], work: Promise<T>): Promise<T> {
+    const isServed = (one: Partition): boolean =>
+      !one.log.isClosed && this.nodes().some(({ broker }) => broker?.replicas.partition(one.topic, one.index) === one)
+    return this.waits.unless(() => !partitions.every(isServed), work)
+  }
+
+  /** Calls `read` again if a node ends meanwhile. */
+  async despiteKills<T>(read: () => Promise<T>): Promise<T> {
+    for (;;) {
+      const found = await this.#unlessNodeEnds(read())
+      if (found !== undefined) return found[0]
+    }
+  }
+
+  /** Gives a change, which cannot be repeated, a time limit from the moment at which a node ends. */
+  async changing<T>(control: string, work: Promise<T>): Promise<T> {
+    const progress = () => [`${control} has not finished`, 'a node has ended meanwhile, so call it again'] as const
+    const done = await this.#unlessNodeEnds(work)
+    return done ? done[0] : this.waits.for(work, progress, {}, DEFAULT_TIMEOUT_MS)
+  }
+
+  #unlessNodeEnds<T>(work: Promise<T>): Promise<[T] | undefined> {
+    const before = this.nodes()
+    const isLost = (): boolean => before.some((node) => !this.nodes().includes(node))
+    return this.waits.unless(isLost, work).then((result): [T] => [result], unlessInterrupted)
   }
 
   /** Whether any transaction has been committed or aborted, but still lacks its marker in some partitions. */

@@ -2,6 +2,7 @@
 // coordinates.
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { BrokerPart } from '../../node/broker/broker-part.ts'
+import type { Connection } from '../client/client.ts'
 import { type CommittedOffset, committedOffsets } from '../client/group-offsets.ts'
 import type { GroupInfo } from '../client/group-types.ts'
 import { deleteGroups, type ListedGroup, listGroupsAt, tryDescribeGroup, tryListGroups } from '../client/groups.ts'
@@ -17,15 +18,18 @@ const RESET = 'the broker was reset'
  */
 const HARMLESS: readonly number[] = [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.NON_EMPTY_GROUP]
 
+const askCoordinators = <T>(view: ClusterView, ask: (connection: Connection) => Promise<T>): Promise<T[]> =>
+  view.despiteKills(() => Promise.all(view.coordinators.map((broker) => ask(connectionTo(broker)))))
+
 /** Returns the coordinator's description of a group, or undefined if the group currently has no coordinator. */
 export async function findGroup(view: ClusterView, groupId: string): Promise<GroupInfo | undefined> {
-  const answers = await Promise.all(view.coordinators.map((broker) => tryDescribeGroup(connectionTo(broker), groupId)))
+  const answers = await askCoordinators(view, (connection) => tryDescribeGroup(connection, groupId))
   return answers.find(hasSucceeded)
 }
 
 /** Returns the groups that the running brokers coordinate, or undefined while one of them is loading. */
 export async function findGroups(view: ClusterView): Promise<ListedGroup[] | undefined> {
-  const answers = await Promise.all(view.coordinators.map((broker) => tryListGroups(connectionTo(broker))))
+  const answers = await askCoordinators(view, (connection) => tryListGroups(connection))
   return answers.some(({ errorCode }) => errorCode) ? undefined : answers.flatMap(({ groups }) => groups)
 }
 
@@ -38,9 +42,7 @@ export async function groupsWithMembers(view: ClusterView): Promise<string[] | u
  * longer exist are left out.
  */
 export async function findOffsets(view: ClusterView, groupId: string): Promise<CommittedOffset[] | undefined> {
-  const answers = await Promise.all(
-    view.coordinators.map((broker) => committedOffsets(connectionTo(broker), [groupId])),
-  )
+  const answers = await askCoordinators(view, (connection) => committedOffsets(connection, [groupId]))
   return answers
     .flat()
     .find(hasSucceeded)
@@ -63,7 +65,9 @@ export async function evictMembers(
   reason: string,
   memberId?: string,
 ): Promise<void> {
-  await Promise.all(view.brokers.map((broker) => removeMembersAt(broker, groupId, reason, memberId)))
+  await view.despiteKills(() =>
+    Promise.all(view.brokers.map((broker) => removeMembersAt(broker, groupId, reason, memberId))),
+  )
 }
 
 async function removeMembersAt(broker: BrokerPart, groupId: string, reason: string, onlyId?: string): Promise<void> {

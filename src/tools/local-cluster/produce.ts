@@ -82,10 +82,13 @@ export async function produce(
 
 /** Returns a topic, auto-creating it if needed and allowed by `auto.create.topics.enable`. */
 async function topicToWrite(view: ClusterView, name: string, create?: NewTopicSettings): Promise<TopicImage> {
-  if (view.findTopic(name) === undefined && create !== undefined) await createTopic(view, name, create)
+  if (view.findTopic(name) === undefined && create !== undefined)
+    await view.changing('produce()', createTopic(view, name, create))
   else if (view.findTopic(name) === undefined) {
     const { broker } = await view.brokerAtController()
-    const { errorCode } = (await lookUpTopics(connectionTo(broker), [name], { create: true }))[0]!
+    const { errorCode } = (
+      await view.changing('produce()', lookUpTopics(connectionTo(broker), [name], { create: true }))
+    )[0]!
     if (errorCode === ErrorCode.INVALID_TOPIC_EXCEPTION) throw new RangeError(`${name} is not a valid name of a topic`)
     if (errorCode === ErrorCode.NONE) await applied(view, ({ topics }) => topics.byName.has(name))
   }

@@ -5,6 +5,8 @@ import type { Duration } from '../../base/temporal.ts'
 export interface WaitOptions {
   /** How long to wait, in milliseconds. The default is the option `waitTimeoutMs`, or 10,000. */
   readonly timeoutMs?: Duration
+  /** Ends the wait, which then rejects with the reason of the signal. */
+  readonly signal?: AbortSignal | undefined
 }
 
 export interface ProducedRecord {

@@ -10,6 +10,24 @@ export class WaitTimeout extends ExpectedError {
   override readonly name = 'WaitTimeout'
 }
 
+/** What was being read has lost its node or its log. */
+export class Interrupted extends Error {}
+
+/** Lets an interrupted read count as one that has found nothing. */
+export function unlessInterrupted(error: unknown): undefined {
+  if (!(error instanceof Interrupted)) throw error
+}
+
+/** The options that every wait takes. */
+export const WAIT_OPTIONS = ['timeoutMs', 'signal'] as const
+
+/** Throws the reason of a signal that is aborted already. */
+export function checkSignal({ signal }: WaitOptions): void {
+  if (signal !== undefined && typeof signal?.throwIfAborted !== 'function')
+    throw new TypeError(`signal must be an AbortSignal, got ${signal}`)
+  signal?.throwIfAborted()
+}
+
 /** Refuses unknown options, so that a misspelt one is not ignored. */
 export function checkOptionNames(options: object, known: readonly string[]): void {
   if (options === null || typeof options === 'string' || (Array.isArray(options) && options.length > 0))
@@ -32,6 +50,8 @@ export const DEFAULT_TIMEOUT_MS = 10_000
  */
 const REPORT_AFTER_MS = 4000
 const LOOK_AGAIN_MS = 5
+/** A shorter time limit does not cut off the first look, so that a wait whose condition holds succeeds. */
+const FIRST_LOOK_MS = 2000
 /** What a wait gets even at the very end of its test. */
 const LEAST_LEFT_MS = 100
 /** A wait that has looked this often, as for a client's commit interval, goes on at a slower pace. */
@@ -96,19 +116,20 @@ export class Waits {
     subject?: SubjectOf,
     defaultMs = this.#untilMs,
   ) {
+    checkSignal(options)
     let hasEnded = false
+    const looked = Promise.withResolvers<void>()
     const poll = async (): Promise<T> => {
-      for (let looks = 0; ; looks++) {
-        const found = await this.#outsideOutage(look)
-        if (found !== undefined || hasEnded) return found as T
-        await pause(this.#timers, looks < SLOW.afterLooks ? LOOK_AGAIN_MS : SLOW.lookAgainMs)
+      let found = await this.#outsideOutage(look)
+      if (found === undefined) looked.resolve()
+      for (let looks = 0; found === undefined && !hasEnded; looks++) {
+        if (looks > 0) await pause(this.#timers, looks < SLOW.afterLooks ? LOOK_AGAIN_MS : SLOW.lookAgainMs)
+        if (!hasEnded) found = await this.#outsideOutage(look)
       }
+      return found as T
     }
-    // Always check the condition at least once, even if the timeout is very short.
-    const first = await this.#outsideOutage(look)
-    if (first !== undefined) return first as T
     try {
-      return await this.for(poll(), progress, options, defaultMs, subject)
+      return await this.for(poll(), progress, options, defaultMs, subject, looked.promise)
     } finally {
       hasEnded = true
     }
@@ -160,7 +181,23 @@ export class Waits {
   }
 
   /**
+   * Returns the outcome of `work`, but rejects with Interrupted if `isLost` holds while it is pending, or when it fails.
+   * What a killed node has begun never settles.
+   */
+  unless<T>(isLost: () => boolean, work: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const look = (): void => {
+        if (isLost()) reject(new Interrupted())
+        else timer = this.#timers.after(SLOW.lookAgainMs, look)
+      }
+      let timer = this.#timers.after(SLOW.lookAgainMs, look)
+      void work.then(resolve, (error) => reject(isLost() ? new Interrupted() : error)).finally(() => timer.cancel())
+    })
+  }
+
+  /**
    * Returns the outcome of `result`, but rejects if the time limit expires or the broker stops before `result` settles.
+   * @param looked resolves when the first look has found nothing
    */
   for<T>(
     result: Promise<T>,
@@ -168,8 +205,9 @@ export class Waits {
     options: WaitOptions,
     defaultMs = Infinity,
     subjectOf?: SubjectOf,
+    looked?: Promise<void>,
   ): Promise<T> {
-    const { timeoutMs: own = defaultMs } = options
+    const { timeoutMs: own = defaultMs, signal } = options
     const ownMs = fromTemporal('timeoutMs', 'duration', own)
     const leftMs = Math.max(Math.round(this.leftMs() ?? Infinity), LEAST_LEFT_MS)
     const timeoutMs = Math.min(ownMs, leftMs)
@@ -193,14 +231,21 @@ export class Waits {
         if (!isReported) this.#report(...told)
         isReported = true
       }
+      let looking = looked
+      void looked?.then(() => (looking = undefined))
+      const afterLook = (act: () => void): void =>
+        looking ? void looking.then(() => this.#pending.has(wait) && act()) : act()
       const wait: PendingWait = {
-        report: () => report(describe('')),
+        report: () => afterLook(() => report(describe(''))),
         abort: (when) => end(reject)(new Error(describe(when))),
-        fail: (cause) => end(reject)(new Error(`${[progress()].flat()[0]}: ${cause}`)),
+        fail: (cause) => afterLook(() => end(reject)(new Error(`${[progress()].flat()[0]}: ${cause}`))),
       }
       const fail: Tell = (text, history = []) => reject(new WaitTimeout([text, ...history].join('\n')))
       const timeOut = () => end((when: string) => tell(when, fail))(limit)
-      const timers = [this.#timers.after(timeoutMs, timeOut)]
+      const cancel = () => end(reject)(signal!.reason)
+      const firstMs = looked ? Math.min(FIRST_LOOK_MS, leftMs) : 0
+      const timers = [this.#timers.after(Math.max(timeoutMs, firstMs), timeOut)]
+      if (timeoutMs < firstMs) timers.push(this.#timers.after(timeoutMs, () => afterLook(timeOut)))
       if (options.timeoutMs === undefined && leftMs === Infinity)
         timers.push(this.#timers.after(REPORT_AFTER_MS, () => tell('', report)))
       const end =
@@ -208,10 +253,12 @@ export class Waits {
         (outcome: Outcome) => {
           this.#pending.delete(wait)
           for (const timer of timers) timer.cancel()
+          signal?.removeEventListener('abort', cancel)
           settle(outcome)
         }
       this.#pending.add(wait)
       result.then(end(resolve), end(reject))
+      signal?.addEventListener('abort', cancel)
       if (!(timeoutMs >= 0))
         end(reject)(new RangeError(`timeoutMs must be a number of milliseconds, 0 or more, got ${ownMs}`))
       this.checkFailure()

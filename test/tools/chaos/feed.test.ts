@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import t from 'tap'
 import type { ChaosFeed } from '../../../src/tools/chaos/controls.ts'
-import { Feed } from '../../../src/tools/chaos/feed.ts'
+import { Feed, firstNumber } from '../../../src/tools/chaos/feed.ts'
 import { feedSource, numbered } from '../../../src/tools/chaos/feed-source.ts'
 import { Scene } from './recorded-cluster.ts'
 
@@ -91,4 +91,11 @@ t.test('a feed uses neither the numbers of an earlier run nor the made-up keys o
     (await scene.controls.messages('orders')).map(({ key }) => key),
     ['1', '2', '100000001'],
   )
+})
+
+t.test('a later run begins after the numbers that an earlier run can have used, and they fit 32 bits', async (t) => {
+  const startMs = Date.UTC(2030, 0, 1, 12)
+  for (const rate of [1, 20, 1000, 10_000])
+    t.ok(firstNumber(startMs + 60_000, rate) >= firstNumber(startMs, rate) + 60 * rate)
+  t.ok(firstNumber(Date.UTC(2200, 0), 10_000) < 2 ** 31)
 })

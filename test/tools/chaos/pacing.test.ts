@@ -75,15 +75,23 @@ t.test('consecutive seeds aim the kill at the commits of different groups', asyn
   t.same(kills, [2, 1])
 })
 
-t.test('a leader that is written with acks=1 is cut off as a batch arrives, before it is appended', async (t) => {
+t.test('further kills come as an output and as a commit arrives, and never without such a request', async (t) => {
   const { scene, steps, pacing } = await paced(t)
-  const write = () => scene.send(['a'], { topic: scene.output, acks: 1 })
+  const [feed, write] = [() => scene.send(['d']), () => scene.send(['b'], { topic: scene.output })]
   await write()
-  steps.push(() => scene.send(['d']), write, write)
-  const { log } = scene.cluster.observed!.view.findLeader(scene.output, 0)!.partition
-  const seen: number[] = []
-  await pacing.atUnsafeWrite({ topic: scene.output, partition: 0 }, () => seen.push(steps.length, log.logEndOffset))
-  t.same(seen, [1, 1])
+  await scene.consumeTo(1)
+  const kills: string[] = []
+  steps.push(
+    feed,
+    () => scene.commit(2),
+    write,
+    write,
+    () => scene.commit(3),
+    feed,
+  )
+  for (const aim of ['send', 'commit', 'send'] as const)
+    await pacing.atRequest(aim, async () => void kills.push(`${aim} ${steps.length}`))
+  t.same(kills, ['send 3', 'commit 1'])
 })
 
 t.test('a feed slows down while the consumer is far behind', async (t) => {

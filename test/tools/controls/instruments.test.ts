@@ -170,7 +170,7 @@ t.test(
       message: 'topic orders has 2 of 3 records after 20 ms',
     })
     await t.rejects(broker.waitForGroup('readers', { timeout: 1 } as never), {
-      message: 'there is no option timeout; the options are timeoutMs, members, service',
+      message: 'there is no option timeout; the options are timeoutMs, signal, members, service',
     })
     await t.rejects(broker.waitForMessages('orders', undefined as never), { message: /needs a number of records/ })
     await t.rejects(broker.messages('nope'), { message: 'there is no topic nope; the topics are orders' })

@@ -31,9 +31,9 @@ t.test('the report of a healthy test names no cause, and has only what happened 
 
 t.test('the report puts the likely cause first', async (t) => {
   const { broker, service, send, order } = await startShop(t)
-  let output = 'invoice'
+  let [output, length] = ['invoice', 0]
   const handle = (value: string) =>
-    value === 'broken' ? Promise.reject(new TypeError(value)) : send(output, value).catch(() => {})
+    value === 'broken' ? Promise.reject(new TypeError(value)) : send(output, value.padEnd(length)).catch(() => {})
   const { crashed } = await service('billing', { isService: true, handle })
   const causeAfter = async (work: () => Promise<unknown>) => {
     await broker.clear()
@@ -44,7 +44,7 @@ t.test('the report puts the likely cause first', async (t) => {
   t.match(await causeAfter(() => broker.produce('order', ['a'])), /written to order, but group billing reads orders/)
   output = 'invoices'
   const refusing = () => {
-    broker.faults.error('Produce', 'MESSAGE_TOO_LARGE')
+    length = 2 ** 21
     return order()
   }
   t.match(await causeAfter(refusing), /got MESSAGE_TOO_LARGE for Produce of invoices/)

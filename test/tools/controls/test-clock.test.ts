@@ -13,6 +13,7 @@ for (const [faulty, limitMs, warning] of [
   t.test(`advance names a transaction that has not ended after ${limitMs} ms`, async (t) => {
     const time = new ManualTime()
     const view = {
+      despiteKills: (read: () => unknown) => read(),
       waits: new Waits(time, () => {}),
       faultyNodes: { describe: () => faulty },
       hasBroker: true,

@@ -153,7 +153,10 @@ class Trial {
     const { clientDir } = this.#prepared.data
     const registries = nodes.flatMap(({ schemaRegistry }) => schemaRegistry ?? [])
     if (registries[0]?.startsWith('http:')) this.#registry = await openRegistryProxy(registries)
-    const variables = variablesOf(nodes, this.#registry?.url ?? registries[0], clientDir)
+    const variables = {
+      ...variablesOf(nodes, this.#registry?.url ?? registries[0], clientDir),
+      ODRADEK_CHAOS_SEED: String(options.seed),
+    }
     const application = new Application(command, variables, (exit) => {
       this.#exit = exit
       run.recorder.exited(exit)

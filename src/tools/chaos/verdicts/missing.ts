@@ -27,6 +27,7 @@ const INTENDED = {
 }
 const IF_AGGREGATED = 'If the program aggregates or filters records, leave out --each-record.'
 const IF_SLOW = 'If the program delays these records on purpose, shorten the delay or raise --patience.'
+const IF_OUTBOX = 'With an outbox, delete a row only after its send has succeeded.'
 const IF_REKEYED =
   'If the output has other keys, name what it shares with its input: --match header:NAME or --match field:PATH.'
 
@@ -207,7 +208,9 @@ export class MissingResults {
     if (send === undefined) return undefined
     const { link, partition, acks } = history.sends.sourceOf(send)
     const atMs = history.sends.sentMs.get(send)
-    const remedy = acks >= 0 && fates.isAcknowledged(send) ? remedyFor('acks', link?.client) : this.#commitLast(last)
+    const isKilled = history.killsMs.some((killMs) => Math.abs(killMs - atMs) < OVERTAKEN_MS)
+    const commitLast = this.#commitLast(last) + (isKilled ? `\n${IF_OUTBOX}` : '')
+    const remedy = acks >= 0 && fates.isAcknowledged(send) ? remedyFor('acks', link?.client) : commitLast
     return {
       detail: ', since their output was sent but not stored',
       remedy,

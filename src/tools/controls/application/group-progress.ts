@@ -3,7 +3,7 @@ import { GROUP_METADATA_TOPIC } from '../../../api/internal-topics.ts'
 import type { GroupInfo } from '../../client/group-types.ts'
 import type { ClusterView } from '../../local-cluster/cluster-view.ts'
 import { findGroups, findOffsets } from '../../local-cluster/groups.ts'
-import { type Cause, wordsOf } from '../../local-cluster/waits.ts'
+import { type Cause, unlessInterrupted, wordsOf } from '../../local-cluster/waits.ts'
 import type { CommittedOffset } from '../controls.ts'
 import type { Journals } from '../journals.ts'
 import { isShareGroup, shareOffsets } from '../share-groups.ts'
@@ -15,6 +15,8 @@ export const NO_COORDINATOR = 'it has no coordinator'
 const NOT_BACK = 'and has not come back: see the log of the service'
 /** A client fetches a record once more after a pause or a rebalance. */
 const USUAL_DELIVERIES = 2
+
+type Remedy = (kind: 'commitSoon' | 'earliest' | 'seek') => string
 
 /** What the waits know of the groups. */
 export interface GroupSources {
@@ -154,9 +156,10 @@ export class GroupProgress {
           (() => `${lag}; its client has disconnected, and ${describeRecord(unread)} waits for it`)
         )
       const { deliveriesOf } = await import('./deliveries.ts')
-      const setting = (await import('../../../clients/settings.ts')).remedyFor('commitSoon', input?.client)
+      const { remedyFor } = await import('../../../clients/settings.ts')
+      const remedy: Remedy = (kind) => remedyFor(kind, input?.client)
       return () =>
-        `${lag}; ${this.#explain(unread, setting, deliveriesOf(this.#sources.journals, this.#groupId, topic))}`
+        `${lag}; ${this.#explain(unread, remedy, deliveriesOf(this.#sources.journals, this.#groupId, topic))}`
     }
     return undefined
   }
@@ -221,7 +224,7 @@ export class GroupProgress {
     const commit = input.commits[partition] ?? -1
     const offset = Math.min(Math.max(start, commit), end - 1)
     const leader = view.findLeader(topic, partition)?.partition
-    const stored = leader && (await unreadFrom(leader, offset))
+    const stored = leader && (await view.reading([leader], unreadFrom(leader, offset)).catch(unlessInterrupted))
     const record = stored?.offset === offset ? describeRecord(stored) : `offset ${offset} of ${topic}-${partition}`
     return commit < end
       ? `${leftWith(record)}, ${NOT_BACK}`
@@ -248,17 +251,22 @@ export class GroupProgress {
     return found
   }
 
-  #explain(unread: Unread, setting: string, { received, starts, isWhole }: Deliveries): string {
+  #explain(unread: Unread, remedyFor: Remedy, { received, starts, isWhole }: Deliveries): string {
     const { partition, offset } = unread
     const start = starts[partition] ?? 0
     const reads = (received[partition] ?? []).filter(({ end }) => end > offset)
     const isReceived = reads.some((read) => read.start <= offset)
     const record = describeRecord(unread)
-    if (start > offset && reads.every(({ end }) => end <= start))
+    if (start > offset && reads.every(({ end }) => end <= start)) {
+      const hasNoCommit = this.#commitIn(unread.topic, partition) < 0
+      const remedy = hasNoCommit
+        ? `, the end of the log, since it had no commit. ${remedyFor('earliest')}`
+        : `. ${remedyFor('seek')}`
       return isReceived
-        ? `it received ${record}, did not commit it, and began again at ${start}: see the log of the service`
-        : `it began at ${start}, after these records, and clear() removes them`
-    const advice = `For a commit right after the handler: ${setting}`
+        ? `it received ${record}, did not commit it, and began again at ${start}${remedy}`
+        : `it began at ${start}, after these records, and clear() removes them. If it should read them: ${remedyFor(hasNoCommit ? 'earliest' : 'seek')}`
+    }
+    const advice = `For a commit right after the handler: ${remedyFor('commitSoon')}`
     if (reads.length === 0 && !this.#group?.members.length) return `it has no members, and ${record} is next`
     if (reads.length === 0)
       return isWhole ? `it has not fetched ${record}, so it may be paused or busy` : `${record} is next. ${advice}`

@@ -5,12 +5,14 @@ import type { Clock } from '../../../base/time.ts'
 import { clientText } from '../../../clients/identity.ts'
 import type { AdvisedClient } from '../../../clients/settings.ts'
 import { type Doubt, IF_SERVICE } from './departed-groups.ts'
+import type { IdleService } from './idleness.ts'
 import type { KnownGroups } from './known-groups.ts'
 import { readElsewhere } from './misdirected.ts'
 
 const MAX_TRACKED = 10_000
 /** A write that follows a wait by more than this is not taken for the work of that wait. */
 const LATE_WITHIN_MS = 5000
+const GIVE_IDLE = 'give its service the option idle, which says when it has finished'
 
 /** What a waitForIdle has found when it resolves. */
 export interface Checked {
@@ -27,8 +29,16 @@ interface Rest {
   readonly sinceMs: number
   /** The groups that had input. */
   readonly busy: readonly { readonly groupId: string; readonly client: AdvisedClient | undefined }[]
+  /** Those that had said that they were idle. */
+  readonly services: readonly IdleService[]
   isInput(topic: string): boolean
   isUnrelated(topic: string): boolean
+}
+
+/** Names the services of these groups, unless one of the groups has no service with `idle`. */
+function sayersOf(groups: Rest['busy'], services: readonly IdleService[]): string | undefined {
+  const names = groups.map(({ groupId }) => services.find(({ groupIds }) => groupIds.includes(groupId))?.name)
+  return names.includes(undefined) ? undefined : [...new Set(names)].join(' or ')
 }
 
 /** Warns of a waitForIdle that has resolved, but has not covered the work of the application. */
@@ -41,6 +51,7 @@ export class IdleWarnings implements Facts {
   readonly #toldInTest = new BoundedMap<string, true>(MAX_TRACKED)
   readonly #toldLate = new BoundedMap<string, true>(MAX_TRACKED)
   #rest: Rest | undefined
+  #hasRestOfTest = false
 
   constructor(known: KnownGroups, clock: Clock, logger: Pick<Logger, 'warn'>) {
     this.#known = known
@@ -51,6 +62,15 @@ export class IdleWarnings implements Facts {
   /** The topics that `produce` has written since the last wait. */
   get writtenByTest(): string[] {
     return [...this.#written].flatMap(([topic, isOfTest]) => (isOfTest ? topic : []))
+  }
+
+  /** For the report of a test that may have failed before the late write which would cause a warning. */
+  get guess(): string | undefined {
+    const { busy = [], services = [] } = this.#rest ?? {}
+    if (busy.length === 0 || !this.#hasRestOfTest) return undefined
+    const names = busy.map(({ groupId }) => groupId).join(' or ')
+    const said = sayersOf(busy, services)
+    return `group ${names} had committed, and no client had written, when waitForIdle resolved. If it sends after its commit, as from an outbox, ${said ? `the idle of service ${said} was true too early` : GIVE_IDLE}`
   }
 
   testWrote(topic: string): void {
@@ -66,6 +86,7 @@ export class IdleWarnings implements Facts {
   beginTest(): void {
     this.#written.clear()
     this.#toldInTest.clear()
+    this.#hasRestOfTest = false
   }
 
   assigned(): void {
@@ -82,7 +103,7 @@ export class IdleWarnings implements Facts {
     } else void this.#tellLate(rest, clientId, topic)
   }
 
-  resolved(checked: Checked): void {
+  resolved(checked: Checked, services: readonly IdleService[]): void {
     const { groups, ignored, doubts, omits } = checked
     const written = this.#written
     this.#written = new BoundedMap(MAX_TRACKED)
@@ -99,9 +120,11 @@ export class IdleWarnings implements Facts {
     })
     if (busy.length === 0 || omits === 'groups') return
     const usesProduce = [...written.values()].includes(true)
+    this.#hasRestOfTest = true
     this.#rest = {
       sinceMs: this.#clock.monotonicMs(),
       busy,
+      services,
       // A test with its own producer may write to any topic that is read.
       isInput: (topic) => this.#known.wasEverWrittenByTest(topic) || (!usesProduce && read.has(topic)),
       isUnrelated: (topic) => ignored.has(topic) || (omits === 'producers' && written.has(topic) && !read.has(topic)),
@@ -134,7 +157,7 @@ export class IdleWarnings implements Facts {
     return [`waitForIdle has checked no group that reads ${topic}: ${cause ?? remedy(usual)}`]
   }
 
-  async #tellLate({ sinceMs, busy }: Rest, clientId: string, topic: string): Promise<void> {
+  async #tellLate({ sinceMs, busy, services }: Rest, clientId: string, topic: string): Promise<void> {
     this.expectWrites()
     const own = busy.filter(({ client }) => client?.clientId === clientId)
     const suspects = own.length > 0 ? own : busy
@@ -144,10 +167,13 @@ export class IdleWarnings implements Facts {
     const afterMs = Math.round(this.#clock.monotonicMs() - sinceMs)
     const { remedyForEarlyCommit } = await import('../../../clients/settings.ts')
     const remedies = new Set(suspects.flatMap(({ client }) => remedyForEarlyCommit(client) ?? []))
+    const said = sayersOf(suspects, services)
+    const advice = said
+      ? [`the idle of service ${said} was true too early`, 'let it count all work that follows a commit', ...remedies]
+      : [`it commits too soon: ${GIVE_IDLE}`, ...remedies, 'let the handler wait for its writes, or raise quietMs']
     this.#logger.warn(
       `waitForIdle may have resolved early: ${clientText(clientId)} wrote to ${topic} ${afterMs} ms later, with no new input. ` +
-        `If that is the work of group ${names}, it commits too soon: ` +
-        [...remedies, 'let the handler wait for its writes, or raise quietMs'].join('; '),
+        `If that is the work of group ${names}, ${advice.join('; ')}`,
     )
   }
 }

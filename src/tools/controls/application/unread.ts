@@ -3,6 +3,7 @@ import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { readRecords } from '../../../../protocol/records/record.ts'
 import type { Partition } from '../../../replica/partition.ts'
 import type { ClusterView } from '../../local-cluster/cluster-view.ts'
+import { Interrupted } from '../../local-cluster/waits.ts'
 import { committedBatches } from '../messages.ts'
 import { safeLine } from '../report/lines.ts'
 
@@ -33,11 +34,21 @@ export async function unreadFrom(leader: Partition, from: number): Promise<Unrea
 }
 
 /** Returns the first record that `find` finds in a partition, or why a partition cannot be judged. */
-export async function firstUnread(
-  view: ClusterView,
-  topic: string,
-  find: (leader: Partition) => Promise<Unread | undefined>,
-): Promise<Unread | string | undefined> {
+export function firstUnread(view: ClusterView, topic: string, find: Find): Promise<Unread | string | undefined> {
+  const read: Partition[] = []
+  const searching = search(view, topic, (leader) => {
+    read[0] = leader
+    return find(leader)
+  })
+  return view.reading(read, searching).catch((error) => {
+    if (error instanceof Interrupted) return `${topic}-${read[0]!.index} has no leader`
+    throw error
+  })
+}
+
+type Find = (leader: Partition) => Promise<Unread | undefined>
+
+async function search(view: ClusterView, topic: string, find: Find): Promise<Unread | string | undefined> {
   const partitions = view.findTopic(topic)?.partitions
   if (partitions === undefined) return view.describeMissing(topic)
   for (const index of partitions.keys()) {

@@ -26,7 +26,7 @@ import type { TopicSettings } from '../typed-topic.ts'
 import type { MessagePages, PagedReads, PageOptions } from '../waits/message-waits.ts'
 import { CHAOS_ROUTES, type HttpChaos } from './chaos-routes.ts'
 import { ref } from './http-schemas.ts'
-import { TEST_ROUTES, type WithTests } from './test-routes.ts'
+import { ANSWER_ROUTE, asking, IDLE, TEST_ROUTES, type WithTests } from './test-routes.ts'
 
 /** The broker or cluster that a test controls through the HTTP routes in this file. */
 export interface Controlled extends WithTests {
@@ -393,11 +393,13 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
       ignoreTopics: optional('string', 'Topics whose lag and writes do not count, separated by commas.'),
       quietMs: optional('integer', 'Milliseconds without writes after the last commit; default 100.'),
       timeoutMs: TIMEOUT,
+      idle: IDLE,
     },
-    returns: ref('Nothing'),
-    run: async ({ controls }, { groups, ignoreTopics, ...wait }) => {
-      await controls.waitForIdle({ ...wait, ignoreTopics: namesIn(ignoreTopics), groups: namesIn(groups) })
-      return {}
+    returns: ref('Asking'),
+    run: (context, { groups, ignoreTopics, idle, ...wait }) => {
+      const options = { ...wait, ignoreTopics: namesIn(ignoreTopics), groups: namesIn(groups) }
+      if (!idle) return context.controls.waitForIdle(options).then(() => ({}))
+      return asking(context, idle, (tests, asked) => tests.waitForIdle(options, asked).then(() => ({})))
     },
   }),
   command({
@@ -550,6 +552,7 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
 export const ALL_ROUTES: readonly ControlEndpoint[] = [
   ...ROUTES,
   ...CHAOS_ROUTES,
+  ANSWER_ROUTE,
   endpoint({
     method: 'GET',
     path: '/topics/{topic}/changes',

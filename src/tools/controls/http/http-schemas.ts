@@ -41,6 +41,11 @@ const ENCODINGS = { keyEncoding: ENCODING, valueEncoding: ENCODING }
 const HEADERS = list(object({ key: text, value: NULLABLE_TEXT }, { valueEncoding: ENCODING }))
 const PRODUCER = { producerId: integer, epoch: integer }
 const CHAOS_FAILURE = { kind: text, text, atMs: number }
+const QUESTION = doc(
+  object({ id: integer, service: text, withinMs: integer }),
+  'Only with the field idle: the call goes on when POST /test/answer has said whether this service is idle.',
+)
+
 const TEST_SUMMARY = {
   warnings: doc(list(text), 'The warnings that no earlier request has returned.'),
   report: doc(NULLABLE_TEXT, 'Null unless the test has failed, and has used the broker.'),
@@ -60,6 +65,7 @@ const VERDICT = object({
 
 export const SCHEMAS = {
   Nothing: object({}),
+  Asking: object({}, { question: QUESTION }),
   Error: object({ error: text }),
   Fault: object({ id: integer, description: text, hits: integer }),
   Report: object({ text }),

@@ -1,6 +1,10 @@
 // The routes that a test fixture in another process calls around each test.
 import { endpointsOf } from '../../../http/endpoint.ts'
-import { oneOfTexts, optional } from '../../../http/fields.ts'
+import { oneOfTexts, optional, required } from '../../../http/fields.ts'
+import type { Shape } from '../../../http/shape.ts'
+import type { IdleService } from '../application/idleness.ts'
+import type { Asking } from '../isolation/questions.ts'
+import type { TestEnd } from '../isolation/remote-test-types.ts'
 import type { RemoteTests } from '../isolation/remote-tests.ts'
 import { ref } from './http-schemas.ts'
 
@@ -12,6 +16,24 @@ export interface WithTests {
 const command = endpointsOf<WithTests, { readonly command: string }>()
 
 const FAILED = optional('boolean', 'The test has failed.')
+
+export const IDLE = optional(
+  'string',
+  'For the packages: the services, separated by commas, for which the caller answers questions.',
+)
+
+/** Returns the result of `work`, or its first question about the services of the field `idle`. */
+export async function asking<Result extends object>(
+  { tests }: WithTests,
+  idle: string | undefined,
+  work: (tests: RemoteTests, services: readonly IdleService[]) => Promise<Result>,
+): Promise<Result | Asking> {
+  if (tests === undefined) throw new RangeError('the console asks no service whether it is idle: use the controls')
+  const remote = await tests()
+  return remote.questions.start(idle?.split(',').filter(Boolean) ?? [], (services) => work(remote, services))
+}
+
+const END_OR_QUESTION: Shape<TestEnd | Asking> = { anyOf: [ref('TestEnd'), ref('Asking')] }
 
 export const TEST_ROUTES = [
   command({
@@ -45,16 +67,15 @@ export const TEST_ROUTES = [
         'boolean',
         'A warning that tests may affect each other fails this test; default true if there are services.',
       ),
+      idle: IDLE,
     },
-    returns: ref('Nothing'),
-    run: async ({ tests }, { services, between, ...options }) => {
-      await (await tests!()).begin({
-        ...options,
-        services: services?.split(',').filter(Boolean),
-        between: between === undefined ? undefined : oneOfTexts('between', between, ['clear', 'reset']),
-      })
-      return {}
-    },
+    returns: ref('Asking'),
+    run: (context, { services, between, idle, ...options }) =>
+      asking(context, idle, async (tests, asked) => {
+        const step = between === undefined ? undefined : oneOfTexts('between', between, ['clear', 'reset'])
+        await tests.begin({ ...options, services: services?.split(',').filter(Boolean), between: step }, asked)
+        return {}
+      }),
   }),
   command({
     command: 'end-test',
@@ -67,9 +88,10 @@ export const TEST_ROUTES = [
         'integer',
         'Milliseconds without writes after the last commit; default 100, and 0 after a reset without services.',
       ),
+      idle: IDLE,
     },
-    returns: ref('TestEnd'),
-    run: async ({ tests }, options) => (await tests!()).end(options),
+    returns: END_OR_QUESTION,
+    run: (context, { idle, ...options }) => asking(context, idle, (tests, asked) => tests.end(options, asked)),
   }),
   command({
     command: 'test-summary',
@@ -81,3 +103,16 @@ export const TEST_ROUTES = [
     run: async ({ tests }, { failed = false }) => (await tests!()).summary(failed),
   }),
 ]
+
+export const ANSWER_ROUTE = endpointsOf<WithTests, unknown>()({
+  method: 'POST',
+  path: '/test/answer',
+  doc: 'Says whether the service of a question is idle. Returns the next question, or the result of the call that has asked.',
+  fields: {
+    id: required('integer', 'That of the question.'),
+    idle: optional('boolean', 'The answer. Without it and without error, the service has not answered in time.'),
+    error: optional('string', 'Why the service could not be asked.'),
+  },
+  returns: END_OR_QUESTION,
+  run: async ({ tests }, { id, ...answer }) => (await tests!()).questions.answer(id, answer),
+})

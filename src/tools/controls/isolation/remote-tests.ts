@@ -1,12 +1,14 @@
 import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../local-cluster/waits.ts'
 import { connectedClient } from '../application/connected-client.ts'
 import { ifStopped } from '../application/group-progress.ts'
+import type { Idleness, IdleService } from '../application/idleness.ts'
 import type { KnownGroup } from '../application/known-groups.ts'
 import { goneServices, stalledServices } from '../application/services.ts'
-import type { TestControls } from '../controls.ts'
+import type { IdleWaitOptions, TestControls } from '../controls.ts'
 import type { Report } from '../report/report.ts'
 import type { TestRun } from '../test-run.ts'
 import { DEFAULT_QUIET_MS } from '../waits/idle-wait.ts'
+import { Questions } from './questions.ts'
 import type { BeginTestOptions, EndTestOptions, TestEnd, TestSummary } from './remote-test-types.ts'
 import { contentsOf } from './service-health.ts'
 import {
@@ -53,6 +55,7 @@ const watched = (groupId: string): WatchedService => ({ name: groupId, runningGr
 
 /** Begins and ends the tests of another process. Their services are the declared groups, which it cannot restart. */
 export class RemoteTests {
+  readonly questions = new Questions()
   readonly #controls: TestControls
   readonly #run: TestRun
   readonly #settler: Settler
@@ -76,7 +79,13 @@ export class RemoteTests {
     this.#run.data.claim()
   }
 
-  async begin({ title, services = [], timeoutMs, between, strict }: BeginTestOptions): Promise<void> {
+  waitForIdle(options: IdleWaitOptions, asked: readonly IdleService[]): Promise<void> {
+    return this.#run.waitForIdle(options, this.#idlenessOf(asked))
+  }
+
+  /** @param asked the services for which the caller has a function `idle` */
+  async begin(options: BeginTestOptions, asked: readonly IdleService[] = []): Promise<void> {
+    const { title, services = [], timeoutMs, between, strict } = options
     const { known } = this.#run.sources
     if (this.#open)
       throw new RangeError(
@@ -93,7 +102,7 @@ export class RemoteTests {
     this.#open = test
     this.#run.defaults.isStrict = isStrict
     try {
-      if (step !== 'reset' || groupIds.length > 0) await this.#prepare(test, timeoutMs)
+      if (step !== 'reset' || groupIds.length > 0) await this.#prepare(test, timeoutMs, asked)
       else await (between ? this.#controls.reset({ nodes: true }) : this.#resetUnasked(isStrict))
       this.#begunAt = known.moment
       this.#settler.beginTest()
@@ -103,13 +112,16 @@ export class RemoteTests {
     }
   }
 
-  async end({ failed: hasFailed = false, quietMs }: EndTestOptions): Promise<TestEnd> {
+  async end(
+    { failed: hasFailed = false, quietMs }: EndTestOptions,
+    asked: readonly IdleService[] = [],
+  ): Promise<TestEnd> {
     const { known } = this.#run.sources
     const open = this.#open
     if (quietMs !== undefined && quietMs > MAX_QUIET_MS)
       throw new RangeError(`quietMs must be at most ${MAX_QUIET_MS}, got ${quietMs}`)
     try {
-      return await this.#judge(open ?? NO_TEST, hasFailed, quietMs)
+      return await this.#judge(open ?? NO_TEST, hasFailed, quietMs, this.#idlenessOf(asked))
     } finally {
       // A service that the test itself has declared ends with it.
       if (open) for (const groupId of known.services) if (!open.groupIds.includes(groupId)) known.retire(groupId)
@@ -121,21 +133,34 @@ export class RemoteTests {
     return this.#summaryOf(hasFailed, (await this.#reportIf(hasFailed))?.())
   }
 
+  #idlenessOf(asked: readonly IdleService[]): Idleness {
+    const { known } = this.#run.sources
+    return {
+      isComplete: asked.length > 0 && known.services.every((id) => asked.some(({ name }) => name === id)),
+      services: () => asked.filter(({ name }) => !known.isExcused(name)),
+    }
+  }
+
   #close(): void {
     this.#open = undefined
     this.#run.defaults.isStrict = false
     this.#closedAt = this.#run.sources.known.moment
   }
 
-  async #judge(open: OpenTest, hasFailed: boolean, givenQuietMs: number | undefined): Promise<TestEnd> {
+  async #judge(
+    open: OpenTest,
+    hasFailed: boolean,
+    givenQuietMs: number | undefined,
+    idleness: Idleness,
+  ): Promise<TestEnd> {
     const run = this.#run
     const { title, groupIds, step, isStrict } = open
     // The report of a failure shows the moment of the failure.
     const ofFailure = await this.#reportIf(hasFailed)
     const hasApplication = step !== 'reset' || groupIds.length > 0
-    const quietMs = givenQuietMs ?? (hasApplication ? DEFAULT_QUIET_MS : 0)
-    const test = { title, hasFailed, awaitsCommits: true, quietMs, isStrict }
-    const { troubles, causes, doubts } = await this.#settle(groupIds, test)
+    const quietMs = givenQuietMs ?? (hasApplication && !idleness.isComplete ? DEFAULT_QUIET_MS : 0)
+    const test = { title, hasFailed, awaitsCommits: true, quietMs, isStrict, idleness }
+    const { troubles, causes, doubts, failures } = await this.#settle(groupIds, test)
     const leftovers = { declared: new Set(groupIds), howToDeclare }
     if (hasApplication || isStrict) doubts.push(...(await this.#settler.judgeLeftovers(test, leftovers)))
     const having = (...kinds: Trouble[]): string[] =>
@@ -145,7 +170,7 @@ export class RemoteTests {
     for (const groupId of stopped) this.#noteAbsence(groupId, `was stopped during ${testName(title)}`, true)
     for (const groupId of crashed) this.#noteAbsence(groupId, `has crashed during ${testName(title)}`, false)
     doubts.push(...this.#judgeReturns(isStrict && !hasFailed))
-    const failure = [...crashed.map(crashText), ...doubts.map(strictText)].join('\n') || null
+    const failure = [...crashed.map(crashText), ...failures, ...doubts.map(strictText)].join('\n') || null
     const report = ofFailure ?? (failure ? await run.report() : undefined)
     return {
       failure,
@@ -215,7 +240,11 @@ export class RemoteTests {
     warn(resetText(client))
   }
 
-  async #prepare({ groupIds, step, isStrict }: OpenTest, timeoutMs: number | undefined): Promise<void> {
+  async #prepare(
+    { groupIds, step, isStrict }: OpenTest,
+    timeoutMs: number | undefined,
+    asked: readonly IdleService[],
+  ): Promise<void> {
     const { known, view } = this.#run.sources
     for (const groupId of groupIds) known.lasting.add(groupId)
     const awaitAll = () => Promise.all(groupIds.map((groupId) => this.#awaitService(groupId, timeoutMs)))
@@ -223,7 +252,14 @@ export class RemoteTests {
     await awaitAll()
     // The services may have work from their start, or from a test that has not used these routes.
     if (this.#contents !== contentsOf(view)) {
-      const before = { title: undefined, hasFailed: false, awaitsCommits: true, quietMs: 0, isStrict }
+      const before = {
+        title: undefined,
+        hasFailed: false,
+        awaitsCommits: true,
+        quietMs: 0,
+        isStrict,
+        idleness: this.#idlenessOf(asked),
+      }
       const { doubts } = await this.#settle(groupIds, before)
       if (doubts.length > 0) throw new RangeError(doubts.map(strictText).join('\n'))
     }

@@ -9,6 +9,7 @@ import { findGroup } from '../../local-cluster/groups.ts'
 import { behindText, GroupProgress, type GroupSources } from '../application/group-progress.ts'
 import type { Unread } from '../application/unread.ts'
 import { firstWriteWithin, hasPassed } from '../waits/idle-wait.ts'
+import type { IdleWatch } from './idle-watch.ts'
 
 /** The time for a handler and its commit, for a group that is not awaited. */
 const COMMIT_MS = 1000
@@ -25,6 +26,8 @@ const COUNT_EVERY_MS = 100
 /** A service that writes without end, such as a heartbeat, is never quiet. It is given up after so many quiet times. */
 const MAX_QUIET_TIMES = 3
 const QUIET_STEP_MS = 10
+/** The states in which a service may still finish what follows its commits. */
+const AT_WORK: readonly (GroupHealth['state'] | undefined)[] = ['finished', 'behind', 'endless']
 
 interface Time {
   readonly clock: Clock
@@ -71,6 +74,7 @@ export async function healthOf(
   sources: HealthSources,
   time: Time,
   groups: readonly WatchedGroup[],
+  idle: IdleWatch,
   { hasFailed, quietMs, stopsAll }: Readonly<{ hasFailed: boolean; quietMs: number; stopsAll?: boolean }>,
 ): Promise<GroupHealth[]> {
   const { clock, timers } = time
@@ -81,8 +85,11 @@ export async function healthOf(
     const atMs = clock.monotonicMs() - startMs
     const found: (GroupHealth | undefined)[] = []
     for (const watch of watches) found.push(await watch.look(atMs))
+    const isDecided = found.every((health) => health !== undefined)
+    const troubled = groups.flatMap(({ groupId }, at) => (AT_WORK.includes(found[at]?.state) ? [] : groupId))
+    const isBusy = isDecided && !(await idle.areAllIdle(troubled)) && atMs < idle.limitMs
     // A service may have written to one that was asked before it.
-    if (!found.every((health) => health !== undefined) || watches.some((watch) => watch.hasNewInput(atMs)))
+    if (!isDecided || isBusy || watches.some((watch) => watch.hasNewInput(atMs)))
       await pause(timers, Math.min(PAUSE.mostMs, PAUSE.leastMs + PAUSE.share * atMs))
     else if (leftMs <= 0) return found
     else {

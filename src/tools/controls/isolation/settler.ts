@@ -3,8 +3,10 @@ import { silentLogger } from '../../../base/logger.ts'
 import { listed } from '../../../base/words.ts'
 import { type SeededTopic, writeSeeds } from '../../initial-data/seeds.ts'
 import { DEFAULT_TIMEOUT_MS, WaitTimeout } from '../../local-cluster/waits.ts'
+import { type Idleness, notIdleText } from '../application/idleness.ts'
 import type { TestControls } from '../controls.ts'
 import type { TestRun } from '../test-run.ts'
+import { IdleWatch } from './idle-watch.ts'
 import { NodeLoss } from './node-loss.ts'
 import { type GroupHealth, healthOf } from './service-health.ts'
 import { UndeclaredGroups } from './undeclared-groups.ts'
@@ -37,6 +39,8 @@ export interface EndedTest {
   readonly stopsAll?: boolean
   /** Whether a doubt about its isolation fails it. */
   readonly isStrict?: boolean
+  /** Without it, no service is asked. */
+  readonly idleness?: Idleness | undefined
 }
 
 /**
@@ -51,6 +55,8 @@ export interface Outcome<Service> {
   readonly causes: string[]
   /** Why a strict test fails. For any other test these are warnings, and the list is empty. */
   readonly doubts: string[]
+  /** Why any test fails, beside a crash. */
+  readonly failures: string[]
 }
 
 /** The parts of the warnings that depend on whether the fixture can restart a service. */
@@ -140,8 +146,9 @@ export class Settler {
         return { service, groupId, entry, limitMs, awaitsCommits: test.awaitsCommits && !isGivenUp }
       }),
     )
-    const healths = await healthOf(sources, system, groups, test)
-    const outcome: Outcome<Service> = { troubles: [], causes: [], doubts: [] }
+    const idle = this.watchIdle(test.idleness, limitMs)
+    const healths = await healthOf(sources, system, groups, idle, test)
+    const outcome: Outcome<Service> = { troubles: [], causes: [], doubts: [], failures: [...idle.failures.values()] }
     const doubt = this.#doubting(test, outcome.doubts)
     for (const [at, { service, groupId, entry }] of groups.entries()) {
       const health = healths[at]!
@@ -160,7 +167,29 @@ export class Settler {
       const trouble = this.#judge(service.name, entry, health, test, doubt)
       if (trouble) outcome.troubles.push({ service, trouble })
     }
+    this.#judgeBusy(services, idle, test, outcome)
     return outcome
+  }
+
+  watchIdle(idleness: Idleness | undefined, limitMs = this.#limitMs): IdleWatch {
+    return new IdleWatch(this.#run, idleness?.services() ?? [], limitMs)
+  }
+
+  #judgeBusy<Service extends WatchedService>(
+    services: readonly Service[],
+    { busy, failures, limitMs }: IdleWatch,
+    test: EndedTest,
+    outcome: Outcome<Service>,
+  ): void {
+    const doubt = this.#doubting(test, outcome.doubts)
+    outcome.causes.push(...failures.values(), ...busy.map(notIdleText))
+    for (const { name } of busy) {
+      doubt(
+        `service ${name} is not idle ${limitMs} ms after ${testName(test.title)}, and ${this.#wording.consequence}. If its work has failed, its log says why`,
+      )
+      const service = services.find((one) => one.name === name)
+      if (service) outcome.troubles.push({ service, trouble: 'unfinished' })
+    }
   }
 
   /** Looks beyond the services for what may reach from one test into another. Returns doubts as `Outcome` has them. */

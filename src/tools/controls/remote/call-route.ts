@@ -5,7 +5,8 @@ import { fromTemporal } from '../../../base/temporal.ts'
 import { withTopicNames } from '../../../base/topic-name.ts'
 import { namesInPath } from '../../../http/endpoint.ts'
 import type { Shape } from '../../../http/shape.ts'
-import { checkOptionNames, WaitTimeout } from '../../local-cluster/waits.ts'
+import type { WaitOptions } from '../../local-cluster/types.ts'
+import { checkOptionNames, checkSignal, WaitTimeout } from '../../local-cluster/waits.ts'
 import { ALL_ROUTES, type ControlEndpoint } from '../http/http-routes.ts'
 import { SCHEMAS } from '../http/http-schemas.ts'
 
@@ -52,6 +53,7 @@ export async function requestRoute(
   { method, path: pattern, fields = {} }: ControlEndpoint,
   values: Readonly<Record<string, unknown>>,
   parse: (text: string) => unknown = JSON.parse,
+  signal?: AbortSignal,
 ): Promise<unknown> {
   const given = Object.entries(fields).flatMap(([name, { type }]) => {
     const value = name.endsWith('Ms') ? fromTemporal(name, 'duration', values[name]) : values[name]
@@ -63,6 +65,7 @@ export async function requestRoute(
     method,
     headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
     body: method === 'POST' ? JSON.stringify(Object.fromEntries(given)) : undefined,
+    signal,
     ...ANSWER_LIMITS,
   }
   let answer: { status: number; body: Buffer } | undefined
@@ -71,6 +74,7 @@ export async function requestRoute(
     answer = await exchangeHttp(new URL(originOf(at) + filled + query), request)
     json = parse(String(answer.body)) as typeof json
   } catch (cause) {
+    signal?.throwIfAborted()
     throw new NoControls(at, answer !== undefined, cause)
   }
   if (answer.status === 200) return json
@@ -86,17 +90,21 @@ export async function callRoute(address: ControlsAddress, name: string, args: re
   const names = argumentsOf(route)
   const missing = names.find((_, at) => args[at] === undefined || args[at] === '')
   if (missing !== undefined) throw new TypeError(`the argument ${missing} is missing`)
-  const options = (args[names.length] ?? {}) as object
-  const optional = Object.keys(route.fields ?? {}).filter((field) => !names.includes(field))
-  if (optional.length > 0) checkOptionNames(options, optional)
+  const options = (args[names.length] ?? {}) as WaitOptions
+  // Only the packages for other languages answer questions.
+  const optional = Object.keys(route.fields ?? {}).filter((field) => !names.includes(field) && field !== 'idle')
+  const isWait = optional.includes('timeoutMs')
+  if (optional.length > 0) checkOptionNames(options, isWait ? [...optional, 'signal'] : optional)
+  if (isWait) checkSignal(options)
   const values = { ...(optional.length > 0 && options), ...Object.fromEntries(names.map((one, at) => [one, args[at]])) }
-  return revived(await requestRoute(address, route, withTopicNames(values)), route.returns)
+  const answer = requestRoute(address, route, withTopicNames(values), undefined, isWait ? options.signal : undefined)
+  return revived(await answer, route.returns)
 }
 
 /** Turns the times of an answer into dates, and an empty answer into undefined. */
 function revived(json: unknown, given: Shape<unknown>): unknown {
   const name = (given.$ref as string | undefined)?.split('/').at(-1) as keyof typeof SCHEMAS | undefined
-  if (name === 'Nothing') return undefined
+  if (name === 'Nothing' || name === 'Asking') return undefined
   const { format, items, properties } = (name ? SCHEMAS[name] : given) as {
     format?: string
     items?: Shape<unknown>

@@ -52,11 +52,11 @@ export async function waitForMessages(
   options: MessageWaitOptions,
 ): Promise<StoredMessage[]> {
   const count = countOf(goal, options, of.convert ? [] : ['decode'])
-  const { latest } = options
+  const { latest, signal } = options
   const timeoutMs = fromTemporal('timeoutMs', 'duration', options.timeoutMs)
   const untilMs = systemClock.monotonicMs() + (timeoutMs ?? DEFAULT_TIMEOUT_MS)
   // If too few records come, the broker can say why.
-  let all = await converted(of, await read(of, 'GET /topics/{topic}/messages', { count, timeoutMs, latest }))
+  let all = await converted(of, await read(of, 'GET /topics/{topic}/messages', { count, timeoutMs, latest, signal }))
   if (typeof goal !== 'function') return all
   const matching = (some: StoredMessage[]) => some.filter((message) => passes(goal, message))
   let [found, cursor, isWhole] = [matching(all), undefined as number | undefined, true]
@@ -66,6 +66,7 @@ export async function waitForMessages(
     // Only a whole read has the order of `messages`, and lacks what has been removed or replaced.
     if (mustEnd) cursor = undefined
     else await pause(systemTimers, POLL_MS)
+    signal?.throwIfAborted()
     const changes = (await read(of, 'GET /topics/{topic}/changes', { cursor, latest })) as Changes
     const added = await converted(of, changes.records)
     ;({ cursor, isWhole } = changes)

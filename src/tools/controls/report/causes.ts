@@ -1,5 +1,6 @@
 // The part of the report that names what may have failed the test, the most telling first.
 
+import { INJECTED } from '../../../api/witness/failure.ts'
 import { lookAlike } from '../../../base/nearest-name.ts'
 import { listed } from '../../../base/words.ts'
 import { clientText } from '../../../clients/identity.ts'
@@ -59,6 +60,7 @@ export async function observationsOf(
     ...lastingRefusals(events),
   ]
   const others = [
+    coming.writersOfTest().size === 0 ? sources.earlyIdle : undefined,
     ...sources.readAsText.map(
       (topic) =>
         `the test has read ${topic} as text, although it has a binary format: use topic(), or { decode: true }`,
@@ -144,7 +146,7 @@ async function pendingText(groupId: string, progress: GroupProgress, cause: Caus
 /** The refused writes after which their client has not written to that topic. */
 const lastingRefusals = (events: readonly SeenEvent[]): string[] =>
   events.flatMap((event, at) => {
-    if (event.kind !== 'refused' || event.api !== 'Produce') return []
+    if (event.kind !== 'refused' || event.api !== 'Produce' || event.message === INJECTED) return []
     const isRetry = (later: SeenEvent): boolean =>
       later.kind === 'wrote' && later.clientId === event.clientId && later.topic === event.topic
     return events.findLastIndex(isRetry) > at ? [] : event.text

@@ -1,6 +1,7 @@
 // Tells the author of a failed test what the broker has seen of it. It is loaded at the first use.
 
 import { stripVTControlCharacters } from 'node:util'
+import { namesError } from '../../../base/error-line.ts'
 import { clientText, OWN_CLIENT_ID } from '../../../clients/identity.ts'
 import type { EventKind } from '../../../journal/events.ts'
 import { textOf } from '../../../journal/text.ts'
@@ -17,8 +18,6 @@ const [SHORT, LONG] = [150, 450]
 const NO_CLIENT =
   'no client has connected: the application may not have started, or may use another address than that of this broker'
 const OUTPUT_LINES = 15
-/** The first line of an uncaught error in Node, Java or Go. Its frames and fields follow, and are indented. */
-const ERROR_LINE = /^(?!\s).*(Error|Exception|panic)\b/
 const QUIET_KINDS: readonly EventKind[] = ['connected', 'disconnected', 'cleared', 'removed']
 
 const isTelling = (event: SeenEvent): boolean =>
@@ -33,6 +32,8 @@ export interface ReportSources extends GroupSources, MessageSources {
   /** The topics of the options. */
   readonly listedTopics: readonly string[]
   readonly warnings: readonly string[]
+  /** Why the last waitForIdle may have resolved before the application's first write. */
+  readonly earlyIdle: string | undefined
   /** The topics with a binary format that the test has read as text. */
   readonly readAsText: readonly string[]
   findings(): Promise<PublicFinding[]>
@@ -57,9 +58,9 @@ function outputLines(name: string, output: string): string[] {
     rest: 'standard error',
     keepsLast: true,
   })
-  const errorAt = lines.findLastIndex((line) => ERROR_LINE.test(line))
+  const errorAt = lines.findLastIndex(namesError)
   const isHidden = errorAt >= 0 && errorAt < lines.length - OUTPUT_LINES
-  return isHidden ? shown.toSpliced(1, 0, `  ${safeLine(lines[errorAt]!, SHORT)}`) : shown
+  return isHidden ? shown.toSpliced(1, 0, `  ${safeLine(lines[errorAt]!, LONG)}`) : shown
 }
 
 export async function reportOf(sources: ReportSources): Promise<Report> {

@@ -4,8 +4,11 @@ import type { MessageTest, StoredMessage } from '../controls.ts'
 import { committedPages, foldLatest, type LogRange, latestPages } from '../messages.ts'
 import type { Convert } from '../typed-topic.ts'
 
-/** A predicate may compare with a variable that the test sets later, so each look tests this many old records again. */
-const RETESTED = 200
+/**
+ * A predicate may compare with a variable that the test sets later, so each look tests some old records again: at least
+ * `records`, and all of them within so many looks.
+ */
+const RETEST = { records: 200, quietLooks: 10, busyLooks: 200 }
 
 export function passes(test: MessageTest, message: StoredMessage): boolean {
   const result: unknown = test(message)
@@ -44,7 +47,8 @@ export class AwaitedRecords {
 
   async read(ranges: readonly LogRange[]): Promise<void> {
     this.#isFresh = this.#all.length === 0
-    this.#retest()
+    const looks = ranges.length === 0 ? RETEST.quietLooks : RETEST.busyLooks
+    this.retest(Math.max(RETEST.records, Math.ceil(this.#all.length / looks)))
     if (ranges.length === 0) return
     const starts = new Map(ranges.map(({ partition, from }) => [partition.index, from]))
     const pages = this.#latest
@@ -73,6 +77,13 @@ export class AwaitedRecords {
     return found.length >= count ? found : undefined
   }
 
+  retest(count = Infinity): void {
+    if (this.#test === undefined) return
+    const from = this.#retestAt < this.#all.length && count < this.#all.length ? this.#retestAt : 0
+    this.#retestAt = from + count
+    for (const message of this.#current(this.#all.slice(from, this.#retestAt))) this.#judge(message)
+  }
+
   #current(messages: StoredMessage[]): StoredMessage[] {
     const latest = this.#latest
     return latest ? messages.filter((one) => latest.holds(one, one.offset, one.bytes.key!)) : messages
@@ -83,12 +94,5 @@ export class AwaitedRecords {
     if (isPassed) this.#passed.add(message)
     else this.#passed.delete(message)
     return isPassed
-  }
-
-  #retest(): void {
-    if (this.#test === undefined) return
-    const from = this.#retestAt < this.#all.length ? this.#retestAt : 0
-    this.#retestAt = from + RETESTED
-    for (const message of this.#current(this.#all.slice(from, this.#retestAt))) this.#judge(message)
   }
 }

@@ -3,7 +3,14 @@ import type { Named } from '../../../base/topic-name.ts'
 import type { GroupInfo } from '../../client/group-types.ts'
 import { type ClusterView, withRefusal } from '../../local-cluster/cluster-view.ts'
 import { findGroup, groupsWithMembers } from '../../local-cluster/groups.ts'
-import { type Cause, checkNames, checkOptionNames, WaitTimeout, wordsOf } from '../../local-cluster/waits.ts'
+import {
+  type Cause,
+  checkNames,
+  checkOptionNames,
+  WAIT_OPTIONS,
+  WaitTimeout,
+  wordsOf,
+} from '../../local-cluster/waits.ts'
 import {
   GroupProgress,
   type GroupSources,
@@ -22,7 +29,7 @@ export async function waitForGroup(
   groupId: string,
   options: GroupWaitOptions = {},
 ): Promise<GroupState> {
-  checkOptionNames(options, ['timeoutMs', 'members', 'service'])
+  checkOptionNames(options, [...WAIT_OPTIONS, 'members', 'service'])
   const { members = 1, service = false } = options
   checkGroupId(groupId)
   if (typeof service !== 'boolean') throw new TypeError(`service must be true or false, got ${service}`)
@@ -88,7 +95,7 @@ export async function waitForNoLag(
   groupId: string,
   options: Named<LagWaitOptions> = {},
 ): Promise<CommittedOffset[]> {
-  checkOptionNames(options, ['timeoutMs', 'topics'])
+  checkOptionNames(options, [...WAIT_OPTIONS, 'topics'])
   checkNames('topics', options.topics, 'orders')
   const { view } = sources
   let offsets: CommittedOffset[] = []

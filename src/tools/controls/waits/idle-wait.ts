@@ -7,10 +7,19 @@ import type { Partition } from '../../../replica/partition.ts'
 import { type ClusterView, transactionsOf, withRefusal } from '../../local-cluster/cluster-view.ts'
 import { findGroup, groupsWithMembers } from '../../local-cluster/groups.ts'
 import { missingCoordinator } from '../../local-cluster/readiness.ts'
-import { type Cause, checkNames, checkOptionNames, type Subject, wordsOf } from '../../local-cluster/waits.ts'
+import {
+  type Cause,
+  checkNames,
+  checkOptionNames,
+  DEFAULT_TIMEOUT_MS,
+  type Subject,
+  WAIT_OPTIONS,
+  wordsOf,
+} from '../../local-cluster/waits.ts'
 import { judgeDepartures } from '../application/departed-groups.ts'
 import { behindText, GroupProgress, type GroupSources, NO_COORDINATOR } from '../application/group-progress.ts'
 import type { Checked, IdleWarnings } from '../application/idle-warnings.ts'
+import { type Idleness, type IdleService, isIdle, notIdleText, unansweredText } from '../application/idleness.ts'
 import { goneServices, goneText } from '../application/services.ts'
 import { unreadInput } from '../application/unread-input.ts'
 import type { IdleWaitOptions } from '../controls.ts'
@@ -28,6 +37,8 @@ const RETRY_FACTOR = 1.5
 /** A topic that got this many Produce requests during a wait, the last of them recently, may be a heartbeat. */
 const STEADY_WRITES = 3
 const STEADY_WITHIN_MS = 2000
+/** An `idle` that has taken this long is the cause of a timeout, whatever it said before. */
+const HANGS_AFTER_MS = 1000
 const UNFINISHED = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
 
 /** A time without writes, at whose beginning all groups had caught up. */
@@ -44,31 +55,32 @@ export interface IdleSources extends GroupSources {
   readonly coming: ComingWrites
   readonly warnings: IdleWarnings
   readonly isStrict: boolean
+  readonly idleness: Idleness
 }
 
 export async function waitForIdle(sources: IdleSources, options: Named<IdleWaitOptions> = {}): Promise<void> {
-  checkOptionNames(options, ['groups', 'ignoreTopics', 'quietMs', 'timeoutMs'])
-  const { groups, ignoreTopics = [], quietMs: quiet = DEFAULT_QUIET_MS } = options
-  const quietMs = fromTemporal('quietMs', 'duration', quiet)
+  checkOptionNames(options, ['groups', 'ignoreTopics', 'quietMs', ...WAIT_OPTIONS])
+  const { groups, ignoreTopics = [] } = options
+  const quietMs = fromTemporal('quietMs', 'duration', options.quietMs)
+  const timeoutMs = fromTemporal('timeoutMs', 'duration', options.timeoutMs) ?? DEFAULT_TIMEOUT_MS
   checkNames('groups', groups, 'billing', { mayBeEmpty: true })
   checkNames('ignoreTopics', ignoreTopics, 'heartbeats', { mayBeEmpty: true })
-  if (!(Number.isFinite(quietMs) && quietMs >= 0))
+  if (quietMs !== undefined && !(Number.isFinite(quietMs) && quietMs >= 0))
     throw new RangeError(`quietMs must be a number of milliseconds, 0 or more, got ${quietMs}`)
   const { view, warnings } = sources
-  const wait = new IdleWait(sources, groups, new Set(ignoreTopics), quietMs)
-  await view.waits.untilNo(
+  const wait = new IdleWait(sources, groups, new Set(ignoreTopics), quietMs, timeoutMs)
+  await view.waits.until(
     () => wait.look(),
-    'the application is not idle',
+    () => ['the application is not idle', wait.explain()],
     options,
-    undefined,
     () => wait.subject,
   )
-  warnings.resolved(wait.checked!)
+  warnings.resolved(wait.checked!, sources.idleness.services())
 }
 
 /**
- * Waits until the groups have caught up both before and after a time without writes. They are asked one after the
- * other, but since no log has grown in between, their answers hold at one moment.
+ * Waits until the groups have caught up, and the services say that they are idle, both before and after a time without
+ * writes. They are asked one after the other, but since no log has grown in between, their answers hold at one moment.
  */
 class IdleWait {
   /** The group that had not caught up at the last look. */
@@ -81,31 +93,65 @@ class IdleWait {
   readonly #named: readonly string[] | undefined
   readonly #watchedSinceMs: number
   readonly #ignored: ReadonlySet<string>
-  readonly #quietMs: number
+  readonly #givenQuietMs: number | undefined
+  readonly #timeoutMs: number
   readonly #attemptsBefore: ReadonlyMap<string, Attempts>
   readonly #seen = new Set<string>()
   #quiet: Quiet | undefined
   #lastWrite = ''
+  #cause: Cause | undefined
+  #asking: { readonly service: IdleService; readonly sinceMs: number } | undefined
 
   constructor(
     sources: IdleSources,
     groupIds: readonly string[] | undefined,
     ignored: ReadonlySet<string>,
-    quietMs: number,
+    quietMs: number | undefined,
+    timeoutMs: number,
   ) {
     this.#sources = sources
     this.#groupIds = groupIds
     this.#named = groupIds?.length ? groupIds : undefined
     this.#watchedSinceMs = sources.coming.endWatch()
     this.#ignored = ignored
-    this.#quietMs = quietMs
+    this.#givenQuietMs = quietMs
+    this.#timeoutMs = timeoutMs
     this.#attemptsBefore = new Map(sources.coming.attempts)
   }
 
+  async look(): Promise<true | undefined> {
+    let cause = await this.#obstacle()
+    if (cause !== undefined && this.#quiet?.leftMs === 0) cause = await this.#obstacle()
+    this.#cause = cause
+    return cause === undefined || undefined
+  }
+
   /** Returns why the application is not idle. */
-  async look(): Promise<Cause | undefined> {
-    const cause = await this.#obstacle()
-    return cause && (() => `${wordsOf(cause)}${this.#steadyWrites()}`)
+  explain(): string | undefined {
+    const [asking, cause] = [this.#asking, this.#cause]
+    if (asking && (cause === undefined || this.#sources.clock.monotonicMs() - asking.sinceMs > HANGS_AFTER_MS))
+      return unansweredText(asking.service)
+    return cause && `${wordsOf(cause)}${this.#steadyWrites()}`
+  }
+
+  /** A group of no service, such as one that the test has started, has not said that its commits end its work. */
+  get #quietMs(): number {
+    const { idleness } = this.#sources
+    const spokenFor = new Set(idleness.services().flatMap(({ groupIds }) => groupIds))
+    const isExact = idleness.isComplete && [...(this.checked?.groups.keys() ?? [])].every((id) => spokenFor.has(id))
+    return this.#givenQuietMs ?? (isExact ? 0 : DEFAULT_QUIET_MS)
+  }
+
+  async #busyService(): Promise<string | undefined> {
+    const { idleness, clock } = this.#sources
+    for (const service of idleness.services()) {
+      if (this.#named && !service.groupIds.some((id) => this.#named!.includes(id))) continue
+      this.#asking = { service, sinceMs: clock.monotonicMs() }
+      const isDone = await isIdle(service, this.#timeoutMs)
+      this.#asking = undefined
+      if (!isDone) return withRefusal(this.#sources.view, notIdleText(service))
+    }
+    return undefined
   }
 
   async #obstacle(): Promise<Cause | undefined> {
@@ -120,6 +166,8 @@ class IdleWait {
     this.subject = 'cause' in found ? found.subject : undefined
     if ('cause' in found) return () => withRefusal(view, wordsOf(found.cause))!
     this.checked = found
+    const busy = await this.#busyService()
+    if (busy !== undefined) return busy
     const names = this.#named ? [...found.groups.values()].flat() : view.topics.map(({ name }) => name)
     const topics = new Set(names.filter(this.#counts))
     const obstacle = this.#openTransaction(topics) ?? this.#comingWrite(topics) ?? whyUnreadable(view, topics)

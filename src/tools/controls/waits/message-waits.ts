@@ -5,9 +5,9 @@ import { clientText } from '../../../clients/identity.ts'
 import type { Partition } from '../../../replica/partition.ts'
 import { canDecode, decodedParts, misspeltFormats } from '../../local-cluster/cluster-records.ts'
 import { type ClusterView, withRefusal } from '../../local-cluster/cluster-view.ts'
-import { checkOptionNames } from '../../local-cluster/waits.ts'
+import { checkOptionNames, unlessInterrupted, WAIT_OPTIONS, WaitTimeout } from '../../local-cluster/waits.ts'
 import type { Decoding } from '../../records/decode-parts.ts'
-import { LatestRecords } from '../../records/latest.ts'
+import type { LatestRecords } from '../../records/latest.ts'
 import { decodedMessage, placeOf } from '../../records/messages.ts'
 import type { ReadParts } from '../../records/read-parts.ts'
 import type { KnownGroups } from '../application/known-groups.ts'
@@ -16,16 +16,18 @@ import type { DecodeOptions, MessageTest, MessageWaitOptions, ReadOptions, Store
 import { committedPages, countCommitted, foldLatest, type LogRange, latestPages, wholeLogs } from '../messages.ts'
 import type { Convert, TopicSource, TypedRead } from '../typed-topic.ts'
 import { AwaitedRecords } from './awaited-records.ts'
+import { pagesAtLeaders, readAtLeaders } from './changing-leaders.ts'
 import { CurrentState } from './current-state.ts'
 import { type News, TopicFollower } from './topic-follower.ts'
 
 /**
- * How long to wait for a new leader's high watermark to catch up. Without a timeout, the wait would never end if too
- * few replicas are running.
+ * How long to wait for a leader's high watermark to catch up. Without a timeout, the wait would never end if too few
+ * replicas are running.
  */
 const HIGH_WATERMARK_MS = 2000
 /** A wait in another process whose cursor was displaced reads its topic anew. */
 const MAX_CURSORS = 64
+const LOST = 'a leader has ended while it was read'
 
 /** What a wait for records knows of the clients, to explain why the records are missing. */
 export interface MessageSources {
@@ -55,12 +57,14 @@ export async function messagesOf(
   typed?: Convert,
 ): Promise<StoredMessage[]> {
   const latest = wantsLatest(options, typed ? [] : ['decode'])
-  const ranges = wholeLogs(await currentPartitions(view, topic, { latest }))
   const convert = typed ?? decoderOf(view, topic, options.decode && 'schemas')
-  const messages: StoredMessage[] = []
-  for await (const page of latest ? latestPages(await foldLatest(ranges)) : committedPages(ranges))
-    messages.push(...page)
-  return convert(messages)
+  const read = async (ranges: readonly LogRange[]): Promise<StoredMessage[]> => {
+    const messages: StoredMessage[] = []
+    for await (const page of latest ? latestPages(await foldLatest(ranges)) : committedPages(ranges))
+      messages.push(...page)
+    return messages
+  }
+  return convert(await readAtLeaders(view, wholeLogs(await currentPartitions(view, topic, { latest })), read))
 }
 
 function ensureDecodable(view: ClusterView, topic: string, decoding: Decoding | undefined): void {
@@ -95,10 +99,12 @@ export function typedReads(sources: MessageSources, topic: string): Omit<TopicSo
 async function currentPartitions(view: ClusterView, topic: string, options: MessageWaitOptions = {}) {
   let partitions = await leadingPartitions(view, topic)
   const state = new CurrentState(view)
-  if (!options.latest || (await state.obstacle(partitions)) === undefined) return partitions
+  const look = () =>
+    view.reading(partitions, state.obstacle(partitions)).catch((error) => unlessInterrupted(error) ?? LOST)
+  if (!options.latest || (await look()) === undefined) return partitions
   const obstacle = async () => {
     partitions = await leadingPartitions(view, topic)
-    return state.obstacle(partitions)
+    return look()
   }
   await view.waits.untilNo(obstacle, `the latest records of topic ${topic} are not known`, options)
   return partitions
@@ -107,12 +113,23 @@ async function currentPartitions(view: ClusterView, topic: string, options: Mess
 async function leadingPartitions(view: ClusterView, topic: string): Promise<Partition[]> {
   const known = view.topic(topic)
   await view.transactionsEnded()
-  const leaders = await view.leadersOf(known)
-  // Wait until each leader's high watermark is current. After all replicas of a partition have restarted, the high
-  // watermark stays outdated until enough followers are in sync again.
-  await view.waits.atMost(HIGH_WATERMARK_MS, () => leaders.every(({ partition }) => partition.knowsLatest))
-  return leaders.map(({ partition }) => partition)
+  for (;;) {
+    const partitions = (await view.leadersOf(known)).map(({ partition }) => partition)
+    const ends = partitions.map(({ log }) => log.logEndOffset)
+    // After all replicas of a partition have restarted, the high watermark stays outdated until enough followers are in
+    // sync again. It also follows a write with acks=1 only when the followers have fetched that.
+    const isCurrent = (one: Partition, at: number): boolean =>
+      one.knowsLatest && (one.highWatermark >= ends[at]! || !canReplicate(view, one))
+    const hasMoved = (): boolean => partitions.some((one) => view.findLeader(topic, one.index)?.partition !== one)
+    await view.waits.atMost(HIGH_WATERMARK_MS, () => partitions.every(isCurrent) || hasMoved())
+    if (!hasMoved()) return partitions
+    view.topic(topic)
+  }
 }
+
+const canReplicate = ({ stalledBrokers, faultyNodes }: ClusterView, { isr, hasEnoughInSync }: Partition): boolean =>
+  hasEnoughInSync &&
+  !isr.some((id) => faultyNodes?.isIsolated(id) || stalledBrokers.some(({ nodeId }) => nodeId === id))
 
 export interface MessagePages {
   /** Reads the same records each time that it is called. */
@@ -166,11 +183,11 @@ export class PagedReads {
   async #pagesOf(ranges: readonly LogRange[], options: PageOptions, folded?: LatestRecords): Promise<MessagePages> {
     const { view } = this.#sources
     const { decode } = options
-    const latest = folded ?? (options.latest ? await foldLatest(ranges) : undefined)
+    const latest = folded ?? (options.latest ? await readAtLeaders(view, ranges, foldLatest) : undefined)
     let mustWarn = options.logsNotes
     return {
       async *pages() {
-        for await (const page of latest ? latestPages(latest) : committedPages(ranges)) {
+        for await (const page of latest ? latestPages(latest) : pagesAtLeaders(view, ranges)) {
           const parts = decode && (await decodedParts(view, decode, page))
           if (mustWarn && parts) mustWarn = !warnOfNote(view, page, parts)
           yield page.map((message, at) => [message, parts?.[at] ?? {}] as const)
@@ -191,23 +208,25 @@ export const recordsText = (latest: boolean | undefined): string => (latest ? 'l
 
 function waitForCount(sources: MessageSources, topic: string, count: number, options: MessageWaitOptions) {
   const wait = new TopicWait(sources, topic)
-  let found = 0
-  let latest: LatestRecords | undefined
+  let seen: { found: number; latest?: LatestRecords } = { found: 0 }
   const read = async ({ isWhole, ranges }: News) => {
-    if (options.latest) latest = await foldLatest(ranges, isWhole ? new LatestRecords() : latest)
-    found = latest?.size ?? (isWhole ? 0 : found) + (await countCommitted(ranges, count))
+    if (isWhole) seen = { found: 0 }
+    // An interrupted read may go on beside the next one.
+    const own = seen
+    if (options.latest) own.latest = await foldLatest(ranges, own.latest)
+    own.found = own.latest?.size ?? own.found + (await countCommitted(ranges, count))
   }
   return wait.until(options, {
     read,
-    result: () => (found >= count ? { partitions: wait.partitions, latest } : undefined),
-    state: () => [`topic ${topic} has ${found} of ${count} ${recordsText(options.latest)}`, found],
+    result: () => (seen.found >= count ? { partitions: wait.partitions, latest: seen.latest } : undefined),
+    state: () => [`topic ${topic} has ${seen.found} of ${count} ${recordsText(options.latest)}`, seen.found],
   })
 }
 
 /** Checks the arguments of `waitForMessages`, and returns the number of records to wait for. */
 export function countOf(goal: number | MessageTest, options: MessageWaitOptions, more: readonly string[]): number {
   const isTest = typeof goal === 'function'
-  checkOptionNames(options, ['timeoutMs', ...(isTest ? ['count'] : []), ...more, 'latest'])
+  checkOptionNames(options, [...WAIT_OPTIONS, ...(isTest ? ['count'] : []), ...more, 'latest'])
   wantsLatest({ latest: options.latest }, [])
   const count = isTest ? (options.count ?? 1) : goal
   if (Number.isInteger(count)) return count
@@ -236,6 +255,7 @@ export async function waitForMessages(
       return records.read(ranges)
     },
     result: () => records.atLeast(count),
+    retest: () => records.retest(),
     state() {
       const { found, total } = records
       const which = test ? ` that pass the test (${total} in all)` : ''
@@ -257,6 +277,8 @@ const noProduce = (requests: RequestLog): string | undefined =>
 interface Goal<Result> {
   read(news: News): Promise<void>
   result(): Result | undefined
+  /** Tests all records once more, before the wait says that too few pass. */
+  retest?(): void
   /** Says how far the wait has come, and how many records the topic has. */
   state(): readonly [text: string, total: number]
 }
@@ -268,7 +290,7 @@ class TopicWait {
   #obstacle: string | undefined
   readonly #sources: MessageSources
   readonly #topic: string
-  readonly #follower = new TopicFollower()
+  #follower = new TopicFollower()
 
   constructor(sources: MessageSources, topic: string) {
     this.#sources = sources
@@ -278,20 +300,33 @@ class TopicWait {
   async until<Result>(options: MessageWaitOptions, goal: Goal<Result>): Promise<Result> {
     const [{ view, missed }, topic] = [this.#sources, this.#topic]
     const state = options.latest ? new CurrentState(view) : undefined
+    let isCurrent = false
+    const read = async (): Promise<boolean> => {
+      const [follower, partitions] = [this.#follower, this.partitions]
+      const outdated = state && (await state.obstacle(partitions))
+      if (follower !== this.#follower) return false
+      this.#obstacle = outdated ?? this.#obstacle
+      await goal.read(follower.newsOf(partitions))
+      return outdated === undefined
+    }
     const look = async () => {
       const isEnding = view.hasEndingTransaction
       const hasLeaders = this.#findLeaders()
-      const outdated = state && (await state.obstacle(this.partitions))
-      this.#obstacle = outdated ?? this.#obstacle
-      await goal.read(this.#follower.newsOf(this.partitions))
-      return hasLeaders && !isEnding && outdated === undefined ? goal.result() : undefined
+      const isRead = await view.reading(this.partitions, read()).catch(unlessInterrupted)
+      if (isRead === undefined) this.#follower = new TopicFollower()
+      isCurrent = isRead === true && hasLeaders && !isEnding
+      return isCurrent ? goal.result() : undefined
     }
     const progress = () => {
       const [text, total] = goal.state()
       return [text, this.#cause(total)] as const
     }
     missed.add(topic)
-    const result = await view.waits.until(look, progress, options, { topic })
+    const result = await view.waits.until(look, progress, options, { topic }).catch((error) => {
+      if (!(error instanceof WaitTimeout && isCurrent && goal.retest)) throw error
+      goal.retest()
+      return goal.result() ?? Promise.reject(error)
+    })
     missed.delete(topic)
     return result
   }

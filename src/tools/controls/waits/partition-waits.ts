@@ -1,6 +1,6 @@
 import { type MetadataImage, NO_LEADER, type PartitionImage } from '../../../metadata/image.ts'
 import type { ClusterView } from '../../local-cluster/cluster-view.ts'
-import { checkOptionNames } from '../../local-cluster/waits.ts'
+import { checkOptionNames, WAIT_OPTIONS } from '../../local-cluster/waits.ts'
 import type { PartitionState, PartitionWaitOptions } from '../controls.ts'
 
 const ascending = (ids: Iterable<number>): number[] => [...new Set(ids)].sort((one, other) => one - other)
@@ -36,7 +36,7 @@ export async function waitForPartition(
 function checkGoal(index: number, options: PartitionWaitOptions): void {
   if (!(Number.isInteger(index) && index >= 0))
     throw new TypeError(`a partition is a whole number, 0 or more, got ${index}`)
-  checkOptionNames(options, ['leader', 'isr', 'timeoutMs'])
+  checkOptionNames(options, ['leader', 'isr', ...WAIT_OPTIONS])
   const { leader = NO_LEADER, isr = [] } = options
   if (!Number.isInteger(leader)) throw new TypeError('leader must be the id of a broker, or -1 for none')
   if (!Array.isArray(isr) || !isr.every(Number.isInteger))

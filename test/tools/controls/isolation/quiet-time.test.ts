@@ -14,7 +14,10 @@ async function endsAt(writesAtMs: readonly number[], clientWritesAtMs = 0): Prom
   const startingClient = () => (nowMs < clientWritesAtMs ? 'mailer' : undefined)
   const sources = { view: { ...view, waits }, coming: { startingClient } }
   const time = { clock: { monotonicMs: () => nowMs }, timers: { after } }
-  await healthOf(sources as never, time as never, [], { hasFailed: false, quietMs: 1000 })
+  await healthOf(sources as never, time as never, [], { areAllIdle: async () => true } as never, {
+    hasFailed: false,
+    quietMs: 1000,
+  })
   return nowMs
 }
 

@@ -159,16 +159,21 @@ public final class Broker implements AutoCloseable {
 
     /**
      * Returns when these groups, or else all groups with members, have committed all records, no transaction is open, and
-     * nothing has been written for 100 ms. Each group of {@link #waitForService} must be running.
+     * each {@link Idle} method returns true. Unless each service has one, nothing must have been written for 100 ms.
+     * Each group of {@link #waitForService} must be running.
      */
     public void waitForIdle(String... groups) {
-        waiting(http.route("GET /idle").with("groups", joined(groups)).with("ignoreTopics", ignoredTopics));
+        awaitIdle(null, groups);
     }
 
     /** Like {@link #waitForIdle(String...)}, with another time without writes. */
     public void waitForIdle(Duration quiet, String... groups) {
-        waiting(http.route("GET /idle").with("groups", joined(groups)).with("ignoreTopics", ignoredTopics)
-                .with("quietMs", quiet.toMillis()));
+        awaitIdle(quiet.toMillis(), groups);
+    }
+
+    private void awaitIdle(Long quietMs, String[] groups) {
+        process.idle.answering(http, http.route("GET /idle").with("groups", joined(groups)).with("ignoreTopics", ignoredTopics)
+                .with("quietMs", quietMs).with("timeoutMs", timeout.toMillis()));
     }
 
     /** The leader of a partition, or -1 if it has none, and its replicas. */

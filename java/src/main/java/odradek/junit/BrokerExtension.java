@@ -2,6 +2,7 @@ package odradek.junit;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
@@ -29,12 +30,12 @@ public final class BrokerExtension
 
     /** The services are group ids. Without any, each test begins with a reset, unless {@link #withBetween} says otherwise. */
     public static BrokerExtension of(Broker broker, String... services) {
-        return new BrokerExtension(broker, new Steps(List.of(services), Between.DEFAULT, null, null));
+        return new BrokerExtension(broker, new Steps(List.of(services), Between.DEFAULT, null, null, IdleServices.NONE));
     }
 
     /** Returns an extension that begins each test with a clear, or with a reset. */
     public BrokerExtension withBetween(Between between) {
-        return new BrokerExtension(broker, new Steps(steps.services(), between, steps.isStrict(), steps.quiet()));
+        return new BrokerExtension(broker, new Steps(steps.services(), between, steps.isStrict(), steps.quiet(), steps.idle()));
     }
 
     /** Returns an extension that fails a test which causes a warning that tests may affect each other. */
@@ -44,12 +45,18 @@ public final class BrokerExtension
 
     /** With false such a warning fails no test. The default is true if there are services. */
     public BrokerExtension strict(boolean isStrict) {
-        return new BrokerExtension(broker, new Steps(steps.services(), steps.between(), isStrict, steps.quiet()));
+        return new BrokerExtension(broker, new Steps(steps.services(), steps.between(), isStrict, steps.quiet(), steps.idle()));
     }
 
     /** Returns an extension that ends a test when nothing has been written for this time. */
     public BrokerExtension withQuiet(Duration quiet) {
-        return new BrokerExtension(broker, new Steps(steps.services(), steps.between(), steps.isStrict(), quiet));
+        return new BrokerExtension(broker, new Steps(steps.services(), steps.between(), steps.isStrict(), quiet, steps.idle()));
+    }
+
+    /** Returns an extension that asks this function as it would an {@link Idle} method. */
+    public BrokerExtension withIdle(String service, Callable<Boolean> idle) {
+        var all = steps.idle().with(service, idle);
+        return new BrokerExtension(broker, new Steps(steps.services(), steps.between(), steps.isStrict(), steps.quiet(), all));
     }
 
     @Override

@@ -21,11 +21,13 @@ final class Fixture {
     /** The names of the system properties that have the broker's address. */
     final List<String> systemProperties;
     final List<String> services;
+    final List<String> idleAtCommit;
 
     /** Starts the broker. {@code resolve} replaces the placeholders in a text. */
     Fixture(Options options, UnaryOperator<String> resolve) {
         this.options = options;
         services = Arrays.stream(options.annotation().services()).map(resolve).toList();
+        idleAtCommit = Arrays.stream(options.annotation().idleAtCommit()).map(resolve).toList();
         var named = resolve.apply(options.annotation().bootstrapServersProperty());
         systemProperties = named.isEmpty() ? List.of(BROKERS_PROPERTY) : List.of(BROKERS_PROPERTY, named);
         for (var name : systemProperties) EARLIER_VALUES.putIfAbsent(name, Optional.ofNullable(System.getProperty(name)));

@@ -79,6 +79,9 @@ public @interface Odradek {
      */
     String[] services() default {};
 
+    /** The services that finish all work before they commit. It is short for an {@link Idle} method that returns true. */
+    String[] idleAtCommit() default {};
+
     /**
      * What each test begins with, whatever {@link #reset} and {@link #clear} say. Like {@link #services}, it makes the end of a
      * test wait until nothing is written. Choose {@link Between#CLEAR} for an application without groups.

@@ -49,11 +49,14 @@ final class OdradekExtension implements BeforeAllCallback, BeforeEachCallback, A
         var annotation = fixture.options.annotation();
         var resets = !annotation.clear() && fixture.options.resets() && !usesSpring(context);
         var isStrict = annotation.strict().length == 0 ? null : Boolean.valueOf(annotation.strict()[0]);
-        if (!fixture.services.isEmpty() || annotation.between() != Between.DEFAULT || Boolean.TRUE.equals(isStrict)) {
+        var idle = IdleServices.NONE;
+        for (var service : fixture.idleAtCommit) idle = idle.with(service, () -> true);
+        var hasIdle = !idle.withMethodsOf(context.getRequiredTestInstances().getAllInstances()).functions().isEmpty();
+        if (!fixture.services.isEmpty() || annotation.between() != Between.DEFAULT || Boolean.TRUE.equals(isStrict) || hasIdle) {
             var between = annotation.between() == Between.DEFAULT && fixture.services.isEmpty() && !resets
                     ? Between.CLEAR : annotation.between();
             var quiet = annotation.quietMs() < 0 ? null : Duration.ofMillis(annotation.quietMs());
-            test.begin(new Steps(fixture.services, between, isStrict, quiet));
+            test.begin(new Steps(fixture.services, between, isStrict, quiet, idle));
             return;
         }
         if (resets || annotation.clear()) broker.http.route("POST /test/claim").send();

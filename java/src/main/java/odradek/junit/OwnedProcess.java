@@ -29,6 +29,8 @@ final class OwnedProcess {
      * parallel test. Spring tests of different classes can share a broker.
      */
     final Semaphore runningTest = new Semaphore(1);
+    /** Those of the running test. */
+    volatile IdleServices idle = IdleServices.NONE;
     volatile boolean isStopped;
 
     OwnedProcess(List<String> flags) {

@@ -32,10 +32,12 @@ final class RunningTest {
         var title = context.getRequiredTestClass().getSimpleName() + "." + method + (shown.startsWith(method + "(") ? "" : " " + shown);
         // Without a limit, the broker gives a service more time for its first join.
         var timeoutMs = broker.timeout.equals(Broker.DEFAULT_TIMEOUT) ? null : broker.timeout.toMillis();
-        broker.http.route("POST /test/begin").with("title", title).with("timeoutMs", timeoutMs)
+        var idle = steps.idle().withMethodsOf(context.getRequiredTestInstances().getAllInstances());
+        idle.answering(broker.http, broker.http.route("POST /test/begin").with("title", title).with("timeoutMs", timeoutMs)
                 .with("services", steps.services().isEmpty() ? null : String.join(",", steps.services()))
                 .with("between", steps.between() == Between.DEFAULT ? null : steps.between().name().toLowerCase(Locale.ROOT))
-                .with("strict", steps.isStrict()).send();
+                .with("strict", steps.isStrict()));
+        broker.process.idle = idle;
         quiet = steps.quiet();
         hasBegun = true;
     }
@@ -55,13 +57,14 @@ final class RunningTest {
             report();
             if (hasBegun && !broker.isClosed()) judgeServices();
         } finally {
+            broker.process.idle = IdleServices.NONE;
             broker.process.runningTest.release();
         }
     }
 
     private void judgeServices() {
-        var result = broker.http.route("POST /test/end").with("failed", hasFailed())
-                .with("quietMs", quiet == null ? null : quiet.toMillis()).send();
+        var result = broker.process.idle.answering(broker.http, broker.http.route("POST /test/end").with("failed", hasFailed())
+                .with("quietMs", quiet == null ? null : quiet.toMillis()));
         needsNewServices = result.flag("needsRestart");
         var failure = result.text("failure");
         if (failure == null) return;

@@ -9,4 +9,4 @@ import java.util.List;
  * @param isStrict null lets the broker choose
  * @param quiet null lets the broker choose
  */
-record Steps(List<String> services, Between between, Boolean isStrict, Duration quiet) {}
+record Steps(List<String> services, Between between, Boolean isStrict, Duration quiet, IdleServices idle) {}
