@@ -33,7 +33,7 @@ export async function crowdSoak(run: SoakRun, words: readonly string[]): Promise
     'stalled-3000': () => stalledReaders(3000),
     'stalled-nearby'() {
       letKernelTake(4 * 1024 * 1024)
-      return stalledReaders(300, SERVED_MIB).finally(() => letKernelTake(128 * 1024))
+      return stalledReaders(300, { connectionMiB: SERVED_MIB, atOnce: 2 }).finally(() => letKernelTake(128 * 1024))
     },
   }
   const outcomes: Outcome[] = []

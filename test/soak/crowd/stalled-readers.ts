@@ -29,8 +29,14 @@ const fetchAt = (fetchOffset: number) =>
     forgottenTopicsData: [],
   })
 
-/** TLS consumers fetch batches of 1 MB and stop reading, beside one that reads on. */
-export async function stalledReaders(count: number, connectionMiB = ALLOWED_MIB.connection): Promise<Outcome> {
+/**
+ * TLS consumers fetch batches of 1 MB and stop reading, beside one that reads on.
+ * @param atOnce how many fetch together. A few at a time leave room in the budget, so each gets its whole batch.
+ */
+export async function stalledReaders(
+  count: number,
+  { connectionMiB = ALLOWED_MIB.connection, atOnce = count } = {},
+): Promise<Outcome> {
   say(`# ${count} stalled TLS consumers, on a node with 512 MiB`)
   const checks = new Checks()
   const dir = mkdtempSync(join(tmpdir(), 'odradek-soak-'))
@@ -61,9 +67,9 @@ export async function stalledReaders(count: number, connectionMiB = ALLOWED_MIB.
     const produce = frameOf(API_KEY.PRODUCE, 7, { acks: 1, timeoutMs: 30_000, topicData })
     for (let i = 0; i < BATCHES; i++) await exchange(healthy, produce)
     const beforeMiB = anonymousMiB()
-    for (const [i, socket] of stalled.entries()) socket.pause().write(fetchAt(i % BATCHES))
     let [peakMiB, batches, longestMs, lastMs] = [0, 0, 0, performance.now()]
-    for (const endMs = lastMs + STALL_MS; performance.now() < endMs; await sleep(10)) {
+    for (const endMs = lastMs + STALL_MS; performance.now() < endMs || stalled.length > 0; await sleep(10)) {
+      for (const [i, socket] of stalled.splice(0, atOnce).entries()) socket.pause().write(fetchAt(i % BATCHES))
       const hasBatch = (await exchange(healthy, fetchAt(batches % BATCHES))) > BATCH_BYTES
       peakMiB = Math.max(peakMiB, anonymousMiB())
       longestMs = Math.max(longestMs, performance.now() - lastMs)
