@@ -196,7 +196,7 @@ ${GENERATED}
 
 These are the versions that ApiVersions advertises on the listeners of brokers and of controllers. An empty cell means
 that this kind of listener does not serve the API. GetTelemetrySubscriptions and PushTelemetry are advertised only while a
-[subscription](metrics.md#metrics-of-clients) exists.
+[subscription](monitoring.md#metrics-of-clients) exists.
 
 ${table(['API', 'Key', 'Versions on a broker', 'Versions on a controller'], rows)}
 `

@@ -5,7 +5,7 @@
 // tarball again with that version in its name, since Yarn 1 caches a file by its path.
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { join, resolve, sep } from 'node:path'
 import './build.js'
 import { builtVersion } from './build-version.js'
 import { repositoryUrl } from './repository.js'
@@ -37,8 +37,10 @@ rmSync(STAGE, { recursive: true })
 function stage() {
   mkdirSync(STAGE, { recursive: true })
   // The compile cache fits only this machine's Node, and an example has node_modules if it was tried in the clone.
-  const filter = (file) => !/\.cache$|node_modules$/.test(file)
-  for (const file of manifest.files) cpSync(file, join(STAGE, file), { recursive: true, filter })
+  const filter = (file) =>
+    !/\.cache$|node_modules$/.test(file) && !manifest.files.includes(`!${file.replaceAll(sep, '/')}`)
+  for (const file of manifest.files)
+    if (!file.startsWith('!')) cpSync(file, join(STAGE, file), { recursive: true, filter })
   const { scripts, devDependencies, private: isPrivate, ...released } = manifest
   // npm refuses a package from a workflow unless the package names the repository of that workflow.
   if (repositoryUrl !== undefined) released.repository = { type: 'git', url: `git+${repositoryUrl}.git` }

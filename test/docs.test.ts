@@ -14,6 +14,8 @@ t.test('every relative link in the documentation points to a file or heading tha
     'compat',
     'docs',
     'docs/adr',
+    'examples/orders',
+    'examples/replication',
     'bench',
     'src/tools',
     'test/planted',

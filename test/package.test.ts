@@ -75,11 +75,13 @@ t.test('THIRD-PARTY-LICENSES.txt has the licences of the bundled npm packages an
 t.test(
   'every relative link in a document of the published npm package leads to a file that is also published',
   async (t) => {
-    const isPackaged = (path: string) => manifest.files.some((entry) => path === entry || path.startsWith(`${entry}/`))
+    const isIn = (path: string, entry: string) => path === entry || path.startsWith(`${entry}/`)
+    const isPackaged = (path: string) =>
+      manifest.files.some((entry) => isIn(path, entry)) && !manifest.files.some((entry) => isIn(`!${path}`, entry))
     const folders = manifest.files.filter((entry) => /^(docs|examples)$/.test(entry))
     const pages = [...manifest.files, ...folders.flatMap((folder) => filesIn(folder, '.md'))]
     t.ok(pages.includes('README.md') && pages.includes('docs/python.md'), 'the documents were found')
-    for (const page of pages.filter((file) => file.endsWith('.md'))) {
+    for (const page of pages.filter((file) => file.endsWith('.md') && isPackaged(file))) {
       const targets = [...read(page).matchAll(/\]\((?!\w+:)([^)#]+)/g)].map(([, path]) => posix.join(page, '..', path!))
       t.same(
         targets.filter((target) => !isPackaged(target)),

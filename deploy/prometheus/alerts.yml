@@ -1,4 +1,4 @@
-# Alert rules for Prometheus; see docs/metrics.md. Each cluster needs a job of its own, with "odradek" in its name.
+# Alert rules for Prometheus; see docs/monitoring.md. Each cluster needs a job of its own, with "odradek" in its name.
 groups:
   - name: odradek-cluster
     rules:

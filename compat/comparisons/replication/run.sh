@@ -1,5 +1,5 @@
 #!/bin/bash
-# kafkajs, kcat and the Java client go through the experiments of docs/replication.md, on three brokers and one controller.
+# kafkajs, kcat and the Java client go through the experiments of examples/replication, on three brokers and one controller.
 #   compat/comparisons/replication/run.sh          compares what they see with apache-kafka.json
 #   compat/comparisons/replication/run.sh record   writes that file anew from Apache Kafka 4.4.0, which takes some minutes
 # Needs kcat, a JDK of 17 or newer and Maven, which downloads the jars at the first run.

@@ -15,7 +15,7 @@ examples() { CLONE=$clone offline node "$repository/compat/packages/install/tran
 # Each page with the heading at which its opening ends.
 openings=(
   'cluster.md#What an acknowledged record survives' 'configuration.md#Where settings come from'
-  'record-formats.md#Stating formats' 'testing-reference.md#Fixtures'
+  'record-formats.md#Stating formats' 'schema-registry.md#In a test' 'test-api.md#Fixtures'
 )
 
 # empty_project NAME: enters a project as `npm init` makes it.
@@ -38,7 +38,7 @@ elsewhere() {
 set_up_by_the_manual() {
   if unshare --map-root-user --net ip link set lo up 2>/dev/null; then
     first_pages node
-    for page in docs/{schema-registry,replication}.md; do check "the examples of $page" examples "$page"; done
+    check 'the experiments on replication' examples examples/replication/README.md
     for page in "${openings[@]}"; do check "the opening of docs/${page%#*}" examples "docs/$page"; done
   else
     skip 'the examples' 'needs the right to create a network namespace, and ip'

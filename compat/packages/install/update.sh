@@ -13,7 +13,7 @@ with_npm() {
 # The first build is installed under the name that all builds share, and the later one by the steps for an update.
 with_yarn() {
   local steps="mkdir third_party && cp CLONE/dist/release/*.tgz third_party && yarn add --dev ./third_party/*.tgz"
-  [ ! -f yarn.lock ] || steps=$(grep '^yarn ' "$repository/docs/upgrading.md")
+  [ ! -f yarn.lock ] || steps=$(grep '^yarn ' "$repository/docs/install.md")
   install_managers >&2 && PATH=$managers/node_modules/.bin:$PATH YARN_REGISTRY=$(npm config get registry) \
     YARN_CACHE_FOLDER=$PWD/cache bash -ec "${steps//CLONE/$clone}" >&2 && node_modules/.bin/odradek --version
 }

@@ -40,6 +40,10 @@ const doctorOptions = (yargs: Argv) =>
       default: [],
       describe: 'leave out the findings of this kind; may be repeated',
     })
+    .epilogue(
+      'With --json, the result has the lists findings and unchecked, and undecided, refused and notes if there are any. ' +
+        'Only findings and failed checks change the exit code, and --ignore not-checked turns off the code 3.',
+    )
 
 /** `odradek doctor`: prints findings, which are the problems detected in a cluster and its clients. */
 export const doctorCommand = command(

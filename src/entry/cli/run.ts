@@ -17,7 +17,11 @@ export const runCommand = (words: readonly string[]): Command =>
         .usage(`$0 run [options] -- COMMAND\n\n${SUMMARY}`)
         .parserConfiguration({ 'populate--': true })
         .options(OPTIONS)
-        .epilogue('The command gets the variables KAFKA_BOOTSTRAP_SERVERS and, with a registry, SCHEMA_REGISTRY_URL.'),
+        .epilogue(
+          'The command gets the variables KAFKA_BOOTSTRAP_SERVERS, SPRING_KAFKA_BOOTSTRAP_SERVERS and ODRADEK_BOOTSTRAP_SERVER. ' +
+            'With the flags for them, it also gets SCHEMA_REGISTRY_URL, ODRADEK_SCHEMA_REGISTRY_URL, ODRADEK_FORMATS, ODRADEK_CONTROLS, ODRADEK_CLIENT_DIR and ODRADEK_CA_FILE. ' +
+            'Processes that outlive it get SIGTERM, and SIGKILL after 5 seconds.',
+        ),
     async (args) => {
       const end = words.includes('--') ? words.indexOf('--') : words.length
       const [flags, command] = [words.slice(0, end).toSpliced(words.indexOf('run'), 1), words.slice(end + 1)]

@@ -17,7 +17,7 @@ type IfKnown<Instance> = unknown extends Instance ? any : Instance
 interface ServiceBase<Running, Instance> {
   /** The ids of its consumer groups, or patterns for them. The fixture waits for their partitions and commits. */
   groups?: readonly (string | RegExp)[]
-  /** A URL that must answer with a status below 500, or a function that must neither throw nor return false. */
+  /** A URL that must answer with a status below 500, or a function that must neither throw nor return false. It is tried for 60 seconds. */
   ready?: string | URL | ((instance: IfKnown<Instance>, running: Running) => unknown)
   /**
    * Says that the service has no work left beyond its uncommitted records, such as rows in an outbox. It is a function
@@ -48,7 +48,7 @@ export interface RunningCommand {
 
 /** A service in a process of its own, which finds the broker in `KAFKA_BOOTSTRAP_SERVERS`. */
 export interface CommandService<Running> extends ServiceBase<Running, RunningCommand> {
-  /** A line for the shell, or a program and its arguments. */
+  /** A line for the shell, or a program and its arguments. A stop sends SIGTERM, and SIGKILL after 5 seconds. */
   command: string | readonly string[]
   cwd?: string | URL
   env?: Environment<Running>
@@ -68,6 +68,9 @@ export interface FixtureOptions<Running, Name extends string = string, Instances
   /**
    * The services of the application, by name. A test during which one crashes fails, and the next test gets a new
    * instance.
+   *
+   * They start in this order, each after the former one is `ready`. A group has 10 seconds to join, or 60 if its service
+   * is a command. The services with groups stop first, and then the others in reverse order.
    */
   services?: { readonly [One in keyof Instances]: ServiceOption<Running, Instances[One]> }
   /** Variables that `process.env` has from before the start of the services to the end. */

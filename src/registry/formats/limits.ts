@@ -1,4 +1,4 @@
-// Limits on the size of schemas and values, and on the work that they cause. docs/schema-registry-reference.md lists them.
+// Limits on the size of schemas and values, and on the work that they cause. docs/schema-registry.md lists them.
 
 /**
  * The maximum total size of a schema and the schemas that it refers to. The limit roughly equals the maximum size of a

@@ -18,6 +18,7 @@ const composeOptions = (yargs: Argv) =>
       requiresArg: true,
       describe: 'name of the image of Odradek',
     })
+    .epilogue('The exit code is 1 if the result would not work. A file may have up to 1 MiB and 500 services.')
 
 /**
  * Implements `odradek compose FILE`, which prints a Docker Compose file with its Kafka services replaced by Odradek.

@@ -5,10 +5,10 @@ import { fileURLToPath } from 'node:url'
 const PAGES: Readonly<Record<string, string>> = {
   '': 'README.md',
   start: 'configuration.md',
-  control: 'testing-reference.md',
+  control: 'test-api.md',
   chaos: 'chaos.md',
   compose: 'docker.md',
-  doctor: 'findings.md',
+  doctor: 'watch.md',
   watch: 'watch.md',
   trace: 'watch.md',
   console: 'console.md',
@@ -19,7 +19,7 @@ const PAGES: Readonly<Record<string, string>> = {
   reassign: 'changes.md',
   users: 'security.md',
   acls: 'security.md',
-  quotas: 'quotas.md',
+  quotas: 'security.md',
   storage: 'recovery.md',
   scrub: 'recovery.md',
 }

@@ -58,6 +58,12 @@ const traceOptions = (yargs: Argv) =>
     .option('records', { type: 'boolean', default: false, describe: 'show the start of each value' })
     .options(jsonOption)
     .options(decodeOptions)
+    .epilogue(
+      'The exit code is 3 if some offsets were not searched or not decoded. With --json, the result has records, the numbers of offsets ' +
+        'searched and remaining, and sentences in unread, unknown, removed and withSchemaIds. A record has topic, partition, offset, ' +
+        'timestamp, atMs, the start of key and value, isCut, keyProblem, valueProblem, transaction (committed, aborted or unstable), writer or writerNote, readers, and ' +
+        'groups with groupId, state, note and isUncertain.',
+    )
 
 type Arguments = ArgumentsOf<typeof traceOptions>
 

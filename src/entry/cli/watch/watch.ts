@@ -65,6 +65,11 @@ const watchOptions = (yargs: Argv) =>
         describe: `time limit for an answer: milliseconds, or a duration [default: ${TIMEOUT_MS / 1000}s]`,
       },
     })
+    .epilogue(
+      'With --json, an event has kind, atMs, nodeId and text, and where they apply clientId, topic, partition, groupId or groupIds, ' +
+        'and the offsets from start up to end. The type SeenEvent of the npm package has all fields of each kind, and --records adds records and recordsNote. ' +
+        "With --exit, the exit code is 3 if a broker's journal is missing.",
+    )
 
 type Arguments = ArgumentsOf<typeof watchOptions>
 
