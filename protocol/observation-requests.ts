@@ -38,7 +38,7 @@ export interface Observations {
   /** Takes a topic, or nothing for all topics. */
   readonly trends: Trends
   readonly tiering: readonly LedTieredPartition[]
-  /** Takes the word `store`. The answer is null from a broker without a store. */
+  /** The answer is null from a broker without a store. */
   readonly store: StoreEvidence | null
   /** Takes the JSON of a `StoreTask`, starts that task, and then answers as `store` does. */
   readonly storeTask: Observations['store']
@@ -47,9 +47,8 @@ export interface Observations {
 /** The questions that controllers answer too. */
 export type DamageQuestion = 'damage' | 'scrub'
 
-/** The requests about the store share the key `tiering`, and differ in their argument. */
 export const observationKey = (question: keyof Observations, about = ''): string =>
-  `odradek.observations.${question === 'store' || question === 'storeTask' ? 'tiering' : question}:${about}`
+  `odradek.observations.${question}:${about}`
 
 /**
  * Diagnostic data is sent as DescribeConfigs values, split into strings of this length. The text is ASCII, so each

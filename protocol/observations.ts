@@ -449,8 +449,6 @@ export interface DamageEvidence {
   readonly setAside: readonly (OfPartition & Offsets & { readonly dir: string; readonly reason: string })[]
   /** The partitions whose retention and compaction a start has put on hold. */
   readonly held: readonly { readonly topic: string; readonly partitions: readonly number[] }[]
-  /** The configs that a start of an earlier release has overwritten for the same purpose. */
-  readonly overwritten: readonly { readonly topic: string; readonly keys: readonly string[] }[]
   /** The damage that the node has found in the metadata log since its start. */
   readonly metadata: readonly (Partial<Offsets> & { readonly file: string; readonly reason: string })[]
   /** Why this voter does not vote until it has copied the metadata log. */

@@ -13,7 +13,7 @@ import type { Voter } from '../raft/types.ts'
 import type { ControllerClient } from './controller-client.ts'
 import { type HealthParts, healthOf } from './health/evidence.ts'
 import type { NodeComponents } from './node-components.ts'
-import { heldTopics, overwrittenTopics } from './recovery/cleaning-holds.ts'
+import { heldTopics } from './recovery/cleaning-holds.ts'
 
 /** Below the time for which `findings()` waits for a broker. */
 const VOTER_TIMEOUT_MS = 1500
@@ -50,7 +50,6 @@ export function damageOf(
     refusals: broker?.replicas.fetchers?.refusals ?? [],
     setAside: [...logs.strays.reported, ...setAside.sort((one, other) => other.createdMs - one.createdMs)],
     held: heldTopics(quorum.loader.image),
-    overwritten: overwrittenTopics(quorum.loader.image),
     metadata: quorum.damage,
     abstention: quorum.mayHaveForgotten,
     recoverCommand: quorum.recoverCommand,

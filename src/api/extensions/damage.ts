@@ -42,7 +42,8 @@ function visibleDamage(all: DamageEvidence, { services, may }: Caller): DamageEv
     refusals: visible(all.refusals),
     setAside: visible(all.setAside).filter(({ dir }) => !services.observer?.wasCleared(dir)),
     held: visible(all.held),
-    overwritten: visible(all.overwritten),
+    // Brokers and tools of the last release fail without this list, which they read during a rolling upgrade.
+    overwritten: [],
     waiting: visible(all.waiting),
     hiddenDamage: 0,
   }

@@ -5,8 +5,8 @@ import { anyText, type Extension, extension } from './extension.ts'
 import { askStore, runStoreTask } from './store.ts'
 
 /**
- * The requests that travel inside DescribeConfigs. Of the rows that share a key, the first whose decoder accepts the
- * argument answers. A node that is only a controller has no observer, and answers only `damage` and `scrub`.
+ * The requests that travel inside DescribeConfigs. A node that is only a controller has no observer, and answers only
+ * `damage` and `scrub`.
  */
 export const EXTENSIONS: { readonly [Question in keyof Observations]: Extension<Observations[Question]> } = {
   clients: extension({
@@ -57,13 +57,13 @@ export const EXTENSIONS: { readonly [Question in keyof Observations]: Extension<
   }),
   tiering: extension({
     right: 'DESCRIBE_CONFIGS',
-    decode: (text) => (text === '' ? text : undefined),
-    answer: (_, { services, may }) => services.observer?.tiering(may),
+    decode: anyText,
+    answer: (text, { services, may }) => (text === '' ? services.observer?.tiering(may) : undefined),
   }),
   store: extension({
     right: 'DESCRIBE_CONFIGS',
     onlyAlone: true,
-    decode: (text) => (/^\s*\{/.test(text) ? undefined : text),
+    decode: anyText,
     answer: (_, caller) => askStore(caller),
   }),
   storeTask: extension({ right: 'ALTER', onlyAlone: true, decode: parseStoreTask, answer: runStoreTask }),

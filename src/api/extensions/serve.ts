@@ -25,11 +25,11 @@ export function serveExtension(
 ): ConfigEntry[] | Promise<ConfigEntry[]> | { readonly malformed: string } | undefined {
   if (keys?.length !== 1) return undefined
   const key = keys[0]!
-  const candidates = ROWS.filter(({ prefix }) => key.startsWith(prefix))
-  for (const { prefix, row } of candidates) {
-    if (row.onlyAlone && !isAlone) return undefined
-    const argument = row.decode(key.slice(prefix.length))
-    if (argument === undefined) continue
+  const found = ROWS.find(({ prefix }) => key.startsWith(prefix))
+  if (found === undefined || (found.row.onlyAlone && !isAlone)) return undefined
+  const { prefix, row } = found
+  const argument = row.decode(key.slice(prefix.length))
+  if (argument === undefined) return { malformed: `The argument after "${prefix}" is malformed.` }
     demand(services, context, row.right, 'CLUSTER')
     const may = {
       group: rightTo(services, context, 'DESCRIBE', 'GROUP'),
@@ -40,8 +40,6 @@ export function serveExtension(
     const answer = row.answer(argument, { services, context, may })
     if (answer === undefined) return undefined
     return answer instanceof Promise ? answer.then((later) => entriesOf(key, later)) : entriesOf(key, answer)
-  }
-  return candidates[0] && { malformed: `The argument after "${candidates[0].prefix}" is malformed.` }
 }
 
 function entriesOf(name: string, answer: unknown): ConfigEntry[] {

@@ -40,7 +40,7 @@ import { ConfigError, type ConfigSources, mergeSources } from './config-sources.
 import { consoleConfig } from './console.ts'
 import { withDefaultsFor } from './defaults.ts'
 import { jaasFileIn } from './jaas-file.ts'
-import { applyKeyRules } from './key-rules.ts'
+import { keyRuleErrors, keyRuleWarnings } from './key-rules.ts'
 import { PROFILES } from './profiles.ts'
 import { providedValues, providersConfig } from './providers.ts'
 import { ignoredRestrictions } from './restrictions.ts'
@@ -203,7 +203,7 @@ export function resolveConfig(sources: {
   if (errors.length === 0)
     errors.push(...invalidCombinations(values), ...ignoredRestrictions(values, settings, environment))
   if (errors.length > 0) throw new ConfigError(errors.join('\n'))
-  const brokenRules = applyKeyRules(values, settings)
+  const brokenRules = keyRuleWarnings(values, settings)
   const given = new Map([...settings].filter(([key]) => !unknown.includes(key) || accepted.includes(key)))
   const jaasFile = jaasFileIn(environment.KAFKA_OPTS)
   const ofStore = takeStoreSettings(settings, values['remote.log.storage.manager.impl.prefix'], environment)
@@ -266,6 +266,7 @@ function invalidCombinations(values: BrokerConfig): string[] {
   const problems: string[] = []
   for (const problem of [problemOfGroupBounds(values), problemOfControls(values), problemOfRegistry(values)])
     if (problem !== undefined) problems.push(problem)
+  problems.push(...keyRuleErrors(values))
   const ofStore = problemOfStoreAddress(values['odradek.tiered.storage'])
   if (ofStore !== undefined) problems.push(`odradek.tiered.storage: ${ofStore}`)
   if (values['max.connections.per.ip'] === 0 && values['max.connections.per.ip.overrides'] === '')

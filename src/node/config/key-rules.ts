@@ -1,5 +1,5 @@
-// Apache Kafka refuses to start if one of these rules between two keys is broken. Earlier releases of Odradek have
-// started all the same, so a broken rule is a warning, unless it would let somebody in (`restrictions.ts`).
+// Apache Kafka refuses to start if one of these rules between two keys is broken. So does Odradek if it could not work
+// as the settings say, or would let somebody in (`restrictions.ts`). Dynamic values are not checked here.
 import { MIB } from '../../base/byte-size.ts'
 import { parseConfig } from '../../base/config.ts'
 import { problemOfCordonedDirs, problemOfLocalRetention } from '../../metadata/broker-values.ts'
@@ -13,51 +13,42 @@ type Settings = ReadonlyMap<string, string>
 const MAP = 'listener.security.protocol.map'
 const REFUSED = 'Apache Kafka would not start with that'
 
-/** A key that is out of its bound gets the bound's value. */
-const BOUNDS: readonly [key: NumberKey, side: 'above' | 'below', bound: NumberKey][] = [
-  ['group.streams.num.standby.replicas', 'above', 'group.streams.max.standby.replicas'],
-  ['group.share.max.share.sessions', 'below', 'group.share.max.size'],
-]
-
-/** Either key of these pairs may be the mistaken one, so both keep their values. A negative second key is no limit. */
+/** A negative second key is no limit. */
 const ORDERS: readonly [lower: NumberKey, relation: 'at most' | 'less than', upper: NumberKey][] = [
   ['group.consumer.heartbeat.interval.ms', 'less than', 'group.consumer.session.timeout.ms'],
   ['group.share.heartbeat.interval.ms', 'less than', 'group.share.session.timeout.ms'],
   ['group.streams.heartbeat.interval.ms', 'less than', 'group.streams.session.timeout.ms'],
+  ['group.streams.num.standby.replicas', 'at most', 'group.streams.max.standby.replicas'],
+  ['group.share.max.size', 'at most', 'group.share.max.share.sessions'],
   ['replica.fetch.wait.max.ms', 'at most', 'replica.socket.timeout.ms'],
   ['replica.fetch.wait.max.ms', 'at most', 'replica.lag.time.max.ms'],
   ['log.cleaner.min.compaction.lag.ms', 'at most', 'log.cleaner.max.compaction.lag.ms'],
   ['connection.failed.authentication.delay.ms', 'less than', 'connections.max.idle.ms'],
 ]
 
-/** Puts keys within their bounds, in `values` and in `settings`. Returns a warning for each broken rule. */
-export function applyKeyRules(values: BrokerConfig, settings: Map<string, string>): string[] {
-  const shown = (key: NumberKey): string => `${key}=${values[key]}`
-  const warnings: string[] = []
-  for (const [key, side, bound] of BOUNDS) {
-    if (side === 'above' ? values[key] <= values[bound] : values[key] >= values[bound]) continue
-    warnings.push(`${shown(key)} is ${side} ${shown(bound)}, so ${values[bound]} is used. ${REFUSED}`)
-    Object.assign(values, { [key]: values[bound] })
-    settings.set(key, String(values[bound]))
+export function* keyRuleErrors(values: BrokerConfig): Generator<string> {
+  for (const [lower, relation, upper] of ORDERS) {
+    const [low, high] = [values[lower], values[upper]]
+    if (high >= 0 && (relation === 'at most' ? low > high : low >= high))
+      yield `${lower}=${low} must be ${relation} ${upper}=${high}: change one of them`
   }
-  const disorders = ORDERS.filter(
-    ([lower, relation, upper]) =>
-      values[upper] >= 0 && (relation === 'at most' ? values[lower] > values[upper] : values[lower] >= values[upper]),
-  )
+  const ofRetention = values['remote.log.storage.system.enable'] && problemOfLocalRetention(values)
+  if (ofRetention) yield ofRetention
+}
+
+/** A node works in spite of these, so they only matter to a user who takes the file to Apache Kafka, or has mistyped. */
+export function keyRuleWarnings(values: BrokerConfig, settings: Settings): string[] {
   const problems = [
-    ...disorders.map(([lower, relation, upper]) => `${shown(lower)} should be ${relation} ${shown(upper)}`),
     ...problemsOfSizes(values),
     ...problemsOfInterBrokerListener(values, settings),
     ...problemsOfControllerListeners(values, settings),
     problemOfWarmUps(settings),
     problemOfCordonedDirs(values['cordoned.log.dirs'], values),
-    values['remote.log.storage.system.enable'] && problemOfLocalRetention(values),
     settings.has('broker.id') &&
       Number(settings.get('broker.id')) !== values['node.id'] &&
-      `broker.id should equal ${shown('node.id')}, which is used`,
+      `broker.id should equal node.id=${values['node.id']}, which is used`,
   ]
-  for (const problem of problems) if (problem) warnings.push(`${problem.replace(/\.$/, '')}. ${REFUSED}`)
-  return warnings
+  return problems.flatMap((problem) => (problem ? `${problem.replace(/\.$/, '')}. ${REFUSED}` : []))
 }
 
 function* problemsOfSizes(values: BrokerConfig): Generator<string> {

@@ -3,7 +3,7 @@
 import type { DamageEvidence } from '../../../protocol/observations.ts'
 import { LONG_MAX } from '../../base/config.ts'
 import type { TopicConfig } from '../../log/topic-config.ts'
-import { EPOCH_JUMP, type MetadataImage, RESOURCE } from '../../metadata/image.ts'
+import { type MetadataImage, RESOURCE } from '../../metadata/image.ts'
 import { holdNoteOf } from '../../metadata/tiered-topics.ts'
 
 /** Compaction is put off instead of turned off, since `cleanup.policy` also decides which records are valid. */
@@ -38,13 +38,3 @@ export const heldTopics = (image: MetadataImage): DamageEvidence['held'] =>
     const bits = heldBits(image, id)
     return bits === 0n ? [] : { topic, partitions: [...partitions.keys()].filter((index) => has(bits, index)) }
   })
-
-/** An earlier release kept records by writing KEEP_ALL into the configs of each topic, when it rebuilt the metadata. */
-export function overwrittenTopics(image: MetadataImage): DamageEvidence['overwritten'] {
-  if (image.epoch < EPOCH_JUMP) return []
-  return [...image.topics.byName.keys()].flatMap((topic) => {
-    const own = image.configs.of(RESOURCE.TOPIC, topic)
-    const keys = Object.entries(KEEP_ALL).flatMap(([key, value]) => (Number(own.get(key)) === value ? key : []))
-    return keys.includes('min.compaction.lag.ms') && keys.includes('max.compaction.lag.ms') ? { topic, keys } : []
-  })
-}

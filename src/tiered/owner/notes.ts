@@ -5,7 +5,7 @@ import { STORE_NOTE } from '../../metadata/tiered-topics.ts'
 import type { TieringPorts } from '../ports.ts'
 
 export const CLAIM_NOTE = `${STORE_NOTE}claim.`
-/** Is set until a restore is complete. A rehearsal keeps it, so that earlier releases change nothing in the store either. */
+/** Is set until a restore is complete. */
 export const RESTORING_NOTE = `${STORE_NOTE}restoring`
 /** The ids of the clusters from which this one was restored. The ids of their segments are marked with them. */
 export const FORMER_IDS_NOTE = `${STORE_NOTE}former.cluster.ids`

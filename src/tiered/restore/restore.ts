@@ -89,7 +89,8 @@ export async function restore(context: TieringContext, options: RestoreOptions):
     await repeated(context, () => createTopic(context, topic, content.leaderEpoch + EPOCH_MARGIN))
   for (const one of partitions) await repeated(context, () => ensureServed(context, one))
   await options.finish?.(rehearses ? tailsOf(partitions, Math.floor(environment.clock.wallMs())) : [])
-  await repeated(context, () => cluster.note(rehearses ? { [REHEARSAL_NOTE]: 'complete' } : { [RESTORING_NOTE]: null }))
+  const completed = { [RESTORING_NOTE]: null, ...(rehearses && { [REHEARSAL_NOTE]: 'complete' }) }
+  await repeated(context, () => cluster.note(completed))
   await ownership.isOwner().catch((error: unknown) => {
     if (!isFailure(error)) throw error
     context.logger.warn(`${store.name} does not know the restored cluster yet: ${error.message}`)

@@ -35,7 +35,7 @@ export async function askStore(
   try {
     return await (task
       ? observationsOf(client, nodeId, 'storeTask', JSON.stringify(task))
-      : observationsOf(client, nodeId, 'store', 'store'))
+      : observationsOf(client, nodeId, 'store'))
   } catch (error) {
     if (error instanceof NotOffered) return undefined
     throw error
@@ -66,7 +66,7 @@ export async function scrubStore(
     for (let pauseMs = 10; ; pauseMs = Math.min(2 * pauseMs, 500)) {
       // A broker that is busy with another scrub is asked again.
       const answer = await askStore(client, nodeId, rounds.has(nodeId) ? undefined : task)
-      if (answer === undefined) throw new ClientError('It runs another Kafka.')
+      if (answer === undefined) throw new ClientError('It runs another Kafka, or an earlier release.')
       if (answer === null) return
       name = answer.name
       if (answer.scrub?.id === task.id) rounds.set(nodeId, answer.scrub)

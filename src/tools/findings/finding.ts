@@ -32,7 +32,6 @@ export const FINDING_KINDS = [
   'memory-budget',
   'records-set-aside',
   'cleaning-held',
-  'configs-overwritten',
   'client-refused',
   'client-throttled',
   'missing-topic',

@@ -1,25 +1,15 @@
 import t from 'tap'
+import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { resolveConfig } from '../../../src/node/config/config.ts'
 import { machineNodes } from '../../../src/node/config/machine-nodes.ts'
 import { setUp } from '../../../src/node/config/options.ts'
+import { runCommand } from '../../entry/cli/command.ts'
 
 const brokenRules = (flags: Record<string, string>) =>
   resolveConfig({ flags }).warnings.filter((warning) => warning.includes('Apache Kafka would not start'))
 
 t.test('the defaults of both profiles break no rule', async (t) => {
   for (const profile of ['development', 'production']) t.same(brokenRules({ 'odradek.profile': profile }), [])
-})
-
-t.test('a key that is out of its bound gets the bound, also for DescribeConfigs', async (t) => {
-  for (const [key, value, bound] of [
-    ['group.streams.num.standby.replicas', '5', 2],
-    ['group.share.max.share.sessions', '1', 200],
-  ] as const) {
-    const { values, given, warnings } = resolveConfig({ flags: { [key]: value } })
-    t.same([values[key], given.get(key)], [bound, String(bound)])
-    t.match(warnings, [new RegExp(`^${key}=${value} is .*, so ${bound} is used`)])
-    t.same(brokenRules({ [key]: String(bound) }), [])
-  }
 })
 
 const TWO_LISTENERS = { listeners: 'A://:1,B://:2', 'listener.security.protocol.map': 'A:PLAINTEXT,B:PLAINTEXT,C:SSL' }
@@ -32,7 +22,10 @@ const sessions = (kind: string) => ({
 })
 
 // The key, a value that breaks a rule, the nearest one that does not, and the other settings.
-const CASES: [string, string, string, Record<string, string>?][] = [
+type Case = [string, string, string, Record<string, string>?]
+const REFUSED: Case[] = [
+  ['group.streams.num.standby.replicas', '3', '2'],
+  ['group.share.max.share.sessions', '199', '200'],
   ['group.consumer.session.timeout.ms', '5000', '5001', sessions('consumer')],
   ['group.share.session.timeout.ms', '5000', '5001', sessions('share')],
   ['group.streams.session.timeout.ms', '5000', '5001', sessions('streams')],
@@ -41,12 +34,14 @@ const CASES: [string, string, string, Record<string, string>?][] = [
   ['log.cleaner.max.compaction.lag.ms', '9', '10', { 'log.cleaner.min.compaction.lag.ms': '10' }],
   ['connections.max.idle.ms', '100', '101'],
   ['connections.max.idle.ms', '1', '-1'],
+  ['log.local.retention.ms', '11', '10', { 'log.retention.ms': '10', 'remote.log.storage.system.enable': 'true' }],
+  ['log.local.retention.bytes', '-1', '9', { 'log.retention.bytes': '9', 'remote.log.storage.system.enable': 'true' }],
+]
+const WARNED: Case[] = [
   ['queued.max.request.bytes', '104857599', '104857600'],
   ['log.cleaner.dedupe.buffer.size', '2097152', '2097154', { 'log.cleaner.threads': '2' }],
   ['cordoned.log.dirs', '/c', '/b', { 'log.dirs': '/a,/b' }],
   ['cordoned.log.dirs', '*,/b', '*', { 'log.dirs': '/a,/b' }],
-  ['log.local.retention.ms', '11', '10', { 'log.retention.ms': '10', 'remote.log.storage.system.enable': 'true' }],
-  ['log.local.retention.bytes', '-1', '9', { 'log.retention.bytes': '9', 'remote.log.storage.system.enable': 'true' }],
   ['broker.id', '2', '3', { 'node.id': '3' }],
   [
     'advertised.listeners',
@@ -66,8 +61,26 @@ const CASES: [string, string, string, Record<string, string>?][] = [
   ['group.streams.max.warmup.replicas', '1', '2'],
 ]
 
-t.test('a broken rule between two keys is a warning that names the key', async (t) => {
-  for (const [key, broken, kept, others] of CASES) {
+t.test('keys that cannot both have their effect are refused by name', async (t) => {
+  for (const [key, broken, kept, others] of REFUSED) {
+    t.throws(() => resolveConfig({ flags: { ...others, [key]: broken } }), new RegExp(RegExp.escape(key)))
+    t.same(brokenRules({ ...others, [key]: kept }), [], `${key}=${kept}`)
+  }
+})
+
+t.test('a stored dynamic value that contradicts the file lets the node start', async (t) => {
+  const dataDir = t.testdir()
+  const configs = async ({ bootstrapServers }: { bootstrapServers: string }, line: string) =>
+    (await runCommand(['configs', ...line.split(' '), '-b', bootstrapServers])).stdout
+  const first = await startBroker({ dataDir, logLevel: 'error' })
+  await configs(first, 'alter broker 1 --add-config log.cleaner.min.compaction.lag.ms=20')
+  await first.stop()
+  await using second = await startBroker({ dataDir, logLevel: 'error', config: { 'log.cleaner.max.compaction.lag.ms': 10 } })
+  t.match(await configs(second, 'describe broker 1'), /log.cleaner.min.compaction.lag.ms\W+20/)
+})
+
+t.test('a broken rule that does no harm here is a warning that names the key', async (t) => {
+  for (const [key, broken, kept, others] of WARNED) {
     const warnings = brokenRules({ ...others, [key]: broken })
     t.ok(warnings.length === 1 && warnings[0]!.includes(key), `${key}=${broken}: ${warnings}`)
     t.same(brokenRules({ ...others, [key]: kept }), [], `${key}=${kept}`)

@@ -88,11 +88,5 @@ t.test('older metadata holds all partitions, but not those of a new topic with t
 
   const forever = ['min', 'max'].map((end) => `--add-config ${end}.compaction.lag.ms=9223372036854775807`)
   await run(broker, `configs alter topic orders ${forever.join(' ')} --add-config retention.ms=-1`)
-  const turnedOff = (what: string) => [{ kind: 'configs-overwritten', summary: `off ${what} in 1 topic: orders.` }]
-  t.match(await broker.findings(), turnedOff('retention and compaction'), 'as an earlier release has left them')
-  await run(broker, 'configs alter topic orders --add-config retention.ms=3600000')
-  t.match(await broker.findings(), turnedOff('compaction'))
-  await followAdvice(broker, 'configs-overwritten')
-  t.equal(await configsOf(broker), configs)
-  t.strictSame(await broker.findings(), [])
+  t.strictSame(await broker.findings(), [], 'an operator may choose the configs of a hold')
 })

@@ -16,7 +16,6 @@ const HEALTHY = {
   uncheckedGaps: [],
   comparisons: [],
   held: [],
-  overwritten: [],
   scrub: { flaws: [] },
   logs: [],
   refusals: [],
