@@ -44,7 +44,7 @@ export async function beside<T extends object>(stage: Stage, work: () => Promise
     smallWriteP99Ms: round(percentile(writes, 99), 0),
     newEpochs: (await epoch()) - firstEpoch,
     shrunkIsrs: bystanders.shrunkIsrs,
-    demotions: nodes.all.filter(({ log }) => log.includes('demoted')).length,
+    stepBacks: nodes.all.filter(({ log }) => log.includes('has stepped back')).length,
   }
 }
 

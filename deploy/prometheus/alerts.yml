@@ -112,7 +112,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.job }} has elected a leader that may lack committed records.'
-          description: Start the other replicas. They quarantine the records that the leader lacks.
+          description: Start the other replicas. They set aside the records that the leader lacks.
 
       - alert: OdradekOverloaded
         expr: kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent{job=~".*odradek.*"} < 0.3

@@ -9,8 +9,8 @@ export type LogLevel = (typeof LOG_LEVELS)[number]
  */
 export type LogEvent =
   | 'damage'
-  | 'loss-quarantined'
-  | 'precaution-quarantined'
+  | 'loss-set-aside'
+  | 'precaution-set-aside'
   | 'doubtful-gap'
   | 'compaction'
   | 'copy-anew'

@@ -78,7 +78,7 @@ export const controllerConfig = configTable({
   'odradek.step.back.delay.ms': int({
     default: 3000,
     min: 100,
-    doc: 'Milliseconds for which a symptom must last before a broker is demoted. Disks are judged over three times as long, and recovery takes five times as long.',
+    doc: 'Milliseconds for which a symptom must last before a broker steps back. Disks are judged over three times as long, and recovery takes five times as long.',
   }),
   'odradek.unclean.recovery.wait.ms': long({
     default: 30_000,

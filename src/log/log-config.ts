@@ -227,12 +227,12 @@ export const logConfig = configTable({
   'odradek.set.aside.retention.bytes': long({
     default: 10 * 1024 ** 3,
     min: 0,
-    doc: 'Bytes of quarantined records that each log directory keeps; at most half of its free space.',
+    doc: 'Bytes of set-aside records that each log directory keeps; at most half of its free space.',
   }),
   'odradek.set.aside.retention.ms': long({
     default: 7 * DAY_MS,
     min: 0,
-    doc: 'Milliseconds for which quarantined records are kept.',
+    doc: 'Milliseconds for which set-aside records are kept.',
   }),
   'producer.id.expiration.check.interval.ms': int({
     default: 600000,

@@ -14,7 +14,7 @@ export function forbidAlarms(world: World, isUndamaged = (): boolean => true): v
   const withoutClean = watchCleanReplicas(world)
   world.eventReaders.push((report) => {
     const { node, event, message, fields } = report
-    if ((event !== 'damage' && event !== 'loss-quarantined') || !isUndamaged()) return
+    if ((event !== 'damage' && event !== 'loss-set-aside') || !isUndamaged()) return
     const kind = Object.keys(LEGAL).find((name) => LEGAL[name]!(report, withoutClean))
     if (kind !== undefined) world.count(`legal: ${kind}`)
     else world.fail(new Violation('false alarm', `${node.host}: ${message} ${JSON.stringify(fields)}`))

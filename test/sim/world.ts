@@ -30,8 +30,8 @@ const SLICE_MS = 250
 /** The events of nodes that the simulator counts, with the names of their counts. */
 const COUNTED_EVENTS: Partial<Record<LogEvent, string>> = {
   'copy-anew': 'copies anew',
-  'loss-quarantined': 'losses set aside',
-  'precaution-quarantined': 'precautions set aside',
+  'loss-set-aside': 'losses set aside',
+  'precaution-set-aside': 'precautions set aside',
   'step-back': 'step-backs',
   compaction: 'compactions',
   'doubtful-gap': 'doubtful gaps',

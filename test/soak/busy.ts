@@ -28,7 +28,7 @@ export function busySoak(run: SoakRun): Promise<Outcome> {
     }
     const logged = (words: RegExp) => nodes.all.flatMap(({ log }) => log.split('\n').filter((line) => words.test(line)))
     say(`reports of a slow disk: ${logged(/the disk is (slow|stuck)/).length}`)
-    const alarms = logged(/is demoted|hands its partitions over/)
+    const alarms = logged(/has stepped back|hands its partitions over/)
     checks.check('no node has stepped back', alarms.length === 0, () => alarms.join('\n'))
   })
 }

@@ -52,10 +52,10 @@ const STATES = {
     await addUser(stage, 'new')
   },
   /** Its followers cannot reach it, and it cannot fetch the metadata log. */
-  async demoted({ first, toController, toFirst }) {
+  async 'stepped-back'({ first, toController, toFirst }) {
     toController.cut((clientId, apiKey) => isOfFirst(clientId) && apiKey === API_KEY.FETCH)
     toFirst.cut()
-    await logs(first, 'it is demoted, and does not follow the metadata log')
+    await logs(first, 'it has stepped back, and does not follow the metadata log')
   },
   async starting({ first, toController }) {
     await first.stop()
@@ -105,7 +105,7 @@ async function startCluster(state) {
       'advertised.listeners': `${listeners},INNER://${toFirst.address}`,
       ...(ownVoter && { 'process.roles': 'broker,controller', listeners: `${own.listeners},CONTROLLER://${ownVoter}` }),
       // It must go on sending heartbeats, as a voter whose syncs hang does.
-      ...(state === 'demoted' && { 'controller.quorum.fetch.timeout.ms': '600000' }),
+      ...(state === 'stepped-back' && { 'controller.quorum.fetch.timeout.ms': '600000' }),
     }
   }
   const config = {

@@ -6,13 +6,13 @@ import { type Layout, lowest, type PlannedBroker, type PlannedPartition } from '
  * data. Where reordering is not enough, as with single-replica partitions, replicas are swapped between brokers.
  */
 export function evenLeaders(layout: Layout): void {
-  demoteDrained(layout)
+  takeLeadsFromDrained(layout)
   rotate(layout)
   while (exchange(layout)) rotate(layout)
 }
 
 /** Moves preferred leadership off the brokers that are being drained, to other replicas of the same partitions. */
-function demoteDrained(layout: Layout): void {
+function takeLeadsFromDrained(layout: Layout): void {
   for (const partition of layout.partitions) {
     const first = partition.replicas[0]
     if (partition.frozen || first === undefined || layout.broker(first).role !== 'drained') continue

@@ -126,7 +126,7 @@ export class StepBacks {
     broker.isOwedPartitions = false
     this.#current = { brokerId: id, brokerEpoch: broker.epoch, ...causeOf(reason, broker.health), metadataOffset: -1 }
     this.#symptomMs = nowMs
-    this.#logger.warn(`broker ${id} is demoted: ${stepBackCause(this.#current)}`)
+    this.#logger.warn(`broker ${id} has stepped back: ${stepBackCause(this.#current)}`)
   }
 
   #maybeReturn(id: number, broker: Observed, nowMs: number): void {

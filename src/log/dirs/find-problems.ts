@@ -97,11 +97,11 @@ function factsOf(disk: Disk, dir: string): Partial<LogFacts> {
 function* problemsIn({ ranges, missingEnd, lost, outdated, behindTear, endOffset }: Verdict): Generator<Problem> {
   const offsets = ({ start, end }: Offsets) => `the offsets ${start} to ${end - 1}`
   for (const file of outdated)
-    yield { file: path.basename(file), problem: 'the log begins after it; the next start quarantines it' }
+    yield { file: path.basename(file), problem: 'the log begins after it; the next start sets it aside' }
   for (const file of behindTear)
     yield {
       file: path.basename(file),
-      problem: `a torn write ends the log at offset ${endOffset}; the next start quarantines it`,
+      problem: `a torn write ends the log at offset ${endOffset}; the next start sets it aside`,
     }
   for (const range of ranges.filter(({ mayBeCompacted }) => !mayBeCompacted)) {
     const doubt = range.mayBeExpired ? ', unless the retention of another program has removed it' : ''

@@ -11,8 +11,8 @@ import { type LogConfig, logConfig } from '../log-config.ts'
 import { type CutFile, SetAsideWriter, type Written } from './set-aside-writer.ts'
 import type { Volumes } from './space/volumes.ts'
 
-const PRECAUTION = 'quarantined records as a precaution'
-const KEPT_AFTER_MOVE = 'a replica has moved to another broker; its old copy stays in quarantine for a while'
+const PRECAUTION = 'records are set aside as a precaution'
+const KEPT_AFTER_MOVE = 'a replica has moved to another broker; its old copy is set aside for a while'
 
 /**
  * Apache Kafka and earlier releases refuse to start on a directory with an unknown name. They tolerate a stray
@@ -140,7 +140,7 @@ export class SetAside {
   /** Begins an entry for records of the log in `partitionDir`. Close or discard it. */
   open(partitionDir: string, { start, end, reason }: CutRecords): SetAsideWriter {
     const of = parseDirName(path.basename(partitionDir))
-    assert(of !== undefined && start >= 0 && start <= end, `cannot quarantine ${start} to ${end} of ${partitionDir}`)
+    assert(of !== undefined && start >= 0 && start <= end, `cannot set aside ${start} to ${end} of ${partitionDir}`)
     const { topic, partition } = of
     const logDir = path.dirname(partitionDir)
     const entries = this.load(logDir)
@@ -149,10 +149,10 @@ export class SetAside {
     const onReport = ({ dir, wasFull }: Written): void => {
       const fields = { topic, partition, start, end, reason, dir }
       if (wasFull)
-        this.#logger[IS_LOSS[reason] ? 'error' : 'warn']('cannot quarantine records: the disk is full', fields)
+        this.#logger[IS_LOSS[reason] ? 'error' : 'warn']('cannot set aside records: the disk is full', fields)
       else if (IS_LOSS[reason])
-        this.#logger.error('quarantined records that may have been committed', fields, 'loss-quarantined')
-      else this.#logger.info(reason === 'reassigned' ? KEPT_AFTER_MOVE : PRECAUTION, fields, 'precaution-quarantined')
+        this.#logger.error('records that may have been committed are set aside', fields, 'loss-set-aside')
+      else this.#logger.info(reason === 'reassigned' ? KEPT_AFTER_MOVE : PRECAUTION, fields, 'precaution-set-aside')
     }
     const list = ({ dir, exists, bytes }: Written): void => {
       if (!exists) return
@@ -218,7 +218,7 @@ export class SetAside {
         if (entries.size > 0) yield* remove(logDir, entries)
       } catch (error) {
         if (!(error instanceof DiskError)) throw error
-        this.#logger.warn('cannot remove quarantined records', { dir: logDir, reason: error.message })
+        this.#logger.warn('cannot remove set-aside records', { dir: logDir, reason: error.message })
       }
     }
   }
@@ -262,7 +262,7 @@ export class SetAside {
     }
     if (entry.isLoss || isMetadata(entry)) {
       const cause = 'they exceed odradek.set.aside.retention.bytes or half of the free space'
-      this.#logger.warn(`removed quarantined records: ${cause}`, { dir, bytesLeft: entry.bytes })
+      this.#logger.warn(`removed set-aside records: ${cause}`, { dir, bytesLeft: entry.bytes })
     }
     return before - entry.bytes
   }
@@ -271,7 +271,7 @@ export class SetAside {
     yield* removeTree(this.#disk, entry.dir)
     entries.delete(entry)
     if (entry.isLoss || (isMetadata(entry) && entry.bytes > 0))
-      this.#logger.warn('removed old quarantined records', { dir: entry.dir })
+      this.#logger.warn('removed old set-aside records', { dir: entry.dir })
     yield
   }
 }

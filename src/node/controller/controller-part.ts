@@ -76,7 +76,7 @@ export class ControllerPart {
     quorum.handOver()
     if (this.role.isActive) return
     this.#slowHandOverMs = nowMs
-    logger.warn(`the active controller is demoted: the disk of ${probe.volume.dir} is slow`)
+    logger.warn(`the active controller has stepped back: the disk of ${probe.volume.dir} is slow`)
   }
 
   stop(): void {

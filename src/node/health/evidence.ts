@@ -14,5 +14,5 @@ export const healthOf = ({ disks, broker, tls, connectors }: HealthParts): Healt
 export const problemsOf = (nodeId: number, { disks, steppedBack }: HealthEvidence): string[] => [
   ...disks.flatMap(({ dir, isFull }) => (isFull ? `the disk of ${dir} is full` : [])),
   ...disks.flatMap(({ dir, slowMs, isStuck }) => (slowMs ? `the disk of ${dir} is ${isStuck ? 'stuck' : 'slow'}` : [])),
-  ...(steppedBack?.brokerId === nodeId ? [`the broker is demoted: ${stepBackCause(steppedBack)}`] : []),
+  ...(steppedBack?.brokerId === nodeId ? [`the broker has stepped back: ${stepBackCause(steppedBack)}`] : []),
 ]

@@ -104,7 +104,7 @@ export class HealthReporter {
   #referClientsIfOutdated(): void {
     const { referral, replicas } = this.#parts
     const isOutdated = () => replicas.image.offset < this.#handOverOffset
-    if (isOutdated()) referral.referWhile(isOutdated, 'it is demoted, and does not follow the metadata log')
+    if (isOutdated()) referral.referWhile(isOutdated, 'it has stepped back, and does not follow the metadata log')
   }
 
   /** No follower fetches from a broker that leads nothing, so only a connection shows that it is reachable again. */

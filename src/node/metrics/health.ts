@@ -31,7 +31,7 @@ export function healthMetrics(nodeId: number, { disks, broker, logs }: NodeCompo
       'Bytes removed for the limit of a directory.',
       logs.limit.removedBytes,
     ),
-    gauge('odradek_broker_stepped_back', '1 while this broker is demoted.', Number(hasSteppedBack)),
-    counter('odradek_broker_step_backs_total', 'Times that this broker was demoted.', broker?.health.stepBacks ?? 0),
+    gauge('odradek_broker_stepped_back', '1 while this broker has stepped back.', Number(hasSteppedBack)),
+    counter('odradek_broker_step_backs_total', 'Times that this broker has stepped back.', broker?.health.stepBacks ?? 0),
   ]
 }

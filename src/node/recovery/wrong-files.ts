@@ -37,7 +37,7 @@ function renameIn(
     for (const file of wrong) {
       const savedAs = `${file}.${Math.floor(clock.wallMs())}.damaged`
       disk.rename(file, savedAs)
-      logger.warn('quarantined a file that is damaged or belongs to another node', { savedAs }, 'damage')
+      logger.warn('a file that is damaged or belongs to another node is set aside', { savedAs }, 'damage')
     }
   } finally {
     lock.release()

@@ -170,7 +170,7 @@ function settleEnd(
   for (const offsets of lost)
     tell(offsets, `were lost; ${execute ? 'this is no longer reported' : '--execute ends that report'}`)
   if (behindTear.length > 0)
-    print(`${basename(dir)}: a torn write ends the log at offset ${endOffset}; a start quarantines the later records`)
+    print(`${basename(dir)}: a torn write ends the log at offset ${endOffset}; a start sets the later records aside`)
   if (execute && lost.length > 0) {
     const losses = new LostEnds({ disk: environment.disk, dir, isClosed: false }, environment.logger)
     losses.load(new Set([SIDE_FILES.losses.name]))

@@ -159,7 +159,7 @@ export class LocalQuorum {
     const files = entries.map(({ name }) => ({ file: fileIn(logDir, name), name, baseOffset: 0 }))
     if (files.length === 0) return []
     const saved = setAside.keep(logDir, { start: 0, end: 0, reason: 'outdated' }, files)
-    if (saved === undefined) throw new QuorumError(`The disk has no room to quarantine ${logDir}.`)
+    if (saved === undefined) throw new QuorumError(`The disk has no room to set aside ${logDir}.`)
     disk.syncDir(logDir)
     return [saved]
   }

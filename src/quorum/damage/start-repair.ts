@@ -101,9 +101,9 @@ export function repairAtStart(dir: string, options: RepairOptions, { progress, d
 }
 
 function report(damage: DamageReport, { damagedSnapshots }: Survey, { covered, loss }: Diagnosis): void {
-  for (const snapshot of damagedSnapshots) if (snapshot !== loss) damage.add(snapshot, 'quarantined')
-  if (covered) damage.add(covered, 'quarantined; a snapshot has these records')
-  if (loss) damage.add(loss, 'quarantined; the node copies the log again, and does not vote until then')
+  for (const snapshot of damagedSnapshots) if (snapshot !== loss) damage.add(snapshot, 'set aside')
+  if (covered) damage.add(covered, 'set aside; a snapshot has these records')
+  if (loss) damage.add(loss, 'set aside; the node copies the log again, and does not vote until then')
 }
 
 function adjustProgress(progress: ProgressStore, { kept: [run], end }: Diagnosis, hasPartitions: boolean): void {
@@ -159,7 +159,7 @@ function cut(
   const isKept = filled.length === 0 || setAside.keep(dir, records, filled) !== undefined
   if (mustKeep && !isKept)
     throw new QuorumError(
-      `cannot quarantine the damaged part of ${dir}: the disk is full. Free some space and start again.`,
+      `cannot set aside the damaged part of ${dir}: the disk is full. Free some space and start again.`,
     )
   for (const { file, copy } of files) {
     if (copy) shorten(disk, file, copy.from)

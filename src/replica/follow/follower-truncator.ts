@@ -19,7 +19,7 @@ import { findOtherHistory } from './history-check.ts'
 
 type Cause = 'refetched' | 'diverged'
 
-const NO_ROOM = 'the disk is too full to quarantine the records that the leader lacks'
+const NO_ROOM = 'the disk is too full to set aside the records that the leader lacks'
 
 /** Truncates or restarts the logs of a fetcher that do not continue into the leader's. */
 export class FollowerTruncator {

@@ -136,7 +136,7 @@ export function problemOfListed(
   listed: ListedSegment | undefined,
 ): string | undefined {
   if (listed === undefined) return 'is missing'
-  if (listed.sizes.has(SET_ASIDE)) return 'was quarantined by a restore'
+  if (listed.sizes.has(SET_ASIDE)) return 'was set aside by a restore'
   const lacking = needed.find((suffix) => !listed.sizes.has(suffix))
   if (lacking !== undefined) return `lacks its ${lacking} object`
   return listed.sizes.get(LOG) === sizeBytes ? undefined : `has ${listed.sizes.get(LOG)} bytes instead of ${sizeBytes}`

@@ -164,7 +164,7 @@ t.test('a clone that ignores *.log starts empty, and without a hold', async (t) 
   t.equal(await command(broker, 'topics list'), 'orders\n')
 })
 
-t.test('quarantined records outlast the metadata of their topic', async (t) => {
+t.test('set-aside records outlast the metadata of their topic', async (t) => {
   const dataDir = join(home, 'torn')
   await (await single(dataDir, { topics: { orders: { seed: ['a'] } } })).stop()
   const entry = join(dataDir, `set-aside-0.${'0'.repeat(32)}-stray`, `orders-0.0-1.torn.${Date.now()}`)

@@ -255,7 +255,7 @@ t.test('a follower that catches up while it is removed from the ISR is considere
   t.strictSame([await isRead(), await isRead()], [true, true])
 })
 
-t.test('a demoted follower costs nothing while the ISR can spare it, and is considered again afterwards', async (t) => {
+t.test('a follower that has stepped back costs nothing while the ISR can spare it, and is considered again afterwards', async (t) => {
   const w = await World.start()
   register(w, EPOCH_OF_2)
   w.createTopic('t', { replicas: [1, 2, 3], isr: [1, 3] })

@@ -53,7 +53,7 @@ t.test('the last copy may be set aside only in an undecidable case, and with a r
   undecidable.add(log.records, 'the replica was away')
   t.ok(undecidable.excuses(log, 0))
   t.throws(() => checker.check(), violation('the last intact copy is set aside without a report'))
-  world.report({ node, event: 'loss-quarantined', message: '', fields: { dir: DIR } })
+  world.report({ node, event: 'loss-set-aside', message: '', fields: { dir: DIR } })
   t.doesNotThrow(() => checker.check())
 })
 

@@ -36,7 +36,7 @@ export class CopyChecker implements Checker {
       for (const log of logs.values()) if (path.includes(log.name)) this.#changed.set(log, `${kind} ${host}:${path}`)
     }
     world.eventReaders.push(({ node, event, fields }) => {
-      if (event === 'loss-quarantined' || event === 'precaution-quarantined')
+      if (event === 'loss-set-aside' || event === 'precaution-set-aside')
         this.#reports.push({ node, line: Object.values(fields).join(' ') })
     })
   }

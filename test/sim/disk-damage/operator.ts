@@ -166,7 +166,7 @@ export class Operator {
     this.#exits.delete(node)
     this.#world.report({
       node,
-      event: 'precaution-quarantined',
+      event: 'precaution-set-aside',
       message: 'by the operator',
       fields: { dir: METADATA_LOG },
     })

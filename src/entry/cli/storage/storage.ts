@@ -100,7 +100,7 @@ const recoverOptions = (yargs: Argv) =>
     type: 'string',
     array: true,
     default: [],
-    describe: "also read this copy of another node's __cluster_metadata-0, and the quarantined files beside it",
+    describe: "also read this copy of another node's __cluster_metadata-0, and the files that are set aside next to it",
   })
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`)

@@ -10,7 +10,7 @@ import { progress } from '../common/progress.ts'
 import { withClient } from '../common/with-client.ts'
 import { hasTieredPartitions, keeperOf, lossesIn, lossLine, storeProgress } from '../scrub/store-report.ts'
 
-const NO_STORE = 'No broker of this cluster has tiered storage, or they run another Kafka.'
+const NO_STORE = 'No broker of this cluster has tiered storage, or they run another Kafka or an earlier release.'
 
 const PURGE_POLL_MS = 100
 

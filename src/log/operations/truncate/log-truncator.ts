@@ -169,7 +169,7 @@ export class LogTruncator {
    */
   #moveAside(gone: readonly Segment[], aside: SetAsideWriter, sync: boolean): string[] {
     const { dir, queue } = this.#log
-    assert(queue.isEmpty, `${dir} has unwritten records, which would not be quarantined`)
+    assert(queue.isEmpty, `${dir} has unwritten records, which would not be set aside`)
     const filled = gone.filter((segment) => this.hasRecords(segment))
     const files = filled.toReversed().map(({ path, baseOffset }) => ({ file: path, baseOffset }))
     if (files.length === 0) return []

@@ -140,7 +140,7 @@ export class Recovery {
     const { torn, valid, later } = roll
     if (later.some(hasBatches)) {
       const fields = { file: torn.path, endOffset: valid.endOffset, formerEnd: segments.active.readEndOffset() }
-      environment.logger.warn('a power failure has torn an unsynced segment; the later records are quarantined', fields)
+      environment.logger.warn('a power failure has torn an unsynced segment; the later records are set aside', fields)
     }
     segments.remove(later)
     for (const segment of later.toReversed()) {
@@ -164,7 +164,7 @@ export class Recovery {
     segment.release()
     setAside.keep(home.dir, cut, [{ file, baseOffset }])
     if (disk.exists(file))
-      throw new DiskError('ENOSPC', `there is no room to quarantine ${file}, which follows a torn write`)
+      throw new DiskError('ENOSPC', `there is no room to set aside ${file}, which follows a torn write`)
     // If the segment came back in another power failure, it would overlap the new records.
     disk.syncDir(home.dir)
   }
@@ -180,7 +180,7 @@ export class Recovery {
     setAside.keep(dir, cut, [{ file, baseOffset }])
     if (disk.exists(file)) {
       disk.remove(file + SALVAGED_SUFFIX)
-      throw new DiskError('ENOSPC', `there is no room to quarantine ${file}, which has a bad block`)
+      throw new DiskError('ENOSPC', `there is no room to set aside ${file}, which has a bad block`)
     }
     disk.rename(file + SALVAGED_SUFFIX, file)
   }

@@ -209,7 +209,7 @@ const setAsideRecords = ({ nodeId, setAside }: DamageEvidence): Finding[] =>
   Array.from(Map.groupBy(setAside, partitionKey), ([name, entries]) => ({
     kind: 'records-set-aside',
     severity: 'warning',
-    summary: `Node ${nodeId} has quarantined records of ${name} that may have been committed.`,
+    summary: `Node ${nodeId} has set aside records of ${name} that may have been committed.`,
     evidence: firstOf(
       entries.map(({ start, end, reason, dir }) => `${dir} has ${offsetRange(start, end)} (${reason}).`),
     ),

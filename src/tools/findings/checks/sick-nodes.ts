@@ -77,7 +77,7 @@ function steppedBack(nodes: readonly Pick<DamageEvidence, 'nodeId' | 'health'>[]
     {
       kind: 'stepped-back',
       severity: 'warning',
-      summary: `Broker ${nodeId} is demoted: ${stepBackCause(found)}.`,
+      summary: `Broker ${nodeId} has stepped back: ${stepBackCause(found)}.`,
       evidence: ['It leads only partitions that no other replica can take, and has left the ISRs that can spare it.'],
       advice: `Check ${suspect} of broker ${nodeId}. It gets its partitions back when it has recovered.`,
       nodeId,

@@ -285,7 +285,7 @@ t.test('a last segment with a bad block stays in place if it cannot be set aside
   const { w } = await filled()
   w.disk.failReads(fileOf(8), { start: 0, end: 1 })
   w.disk.hook = ({ path }) => (path.includes('set-aside') ? new DiskError('ENOSPC', 'full') : undefined)
-  t.throws(() => w.reopenUnclean(), /no room to quarantine/)
+  t.throws(() => w.reopenUnclean(), /no room to set aside/)
   w.disk.failReads(fileOf(8), undefined)
   t.equal(w.open({ clean: false }).logEndOffset, 12)
 })

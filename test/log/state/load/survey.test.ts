@@ -263,7 +263,7 @@ t.test('the segments behind a tear stay if a disk with free bytes refuses to set
   for (let i = 0; i < 14; i++) w.append(batchOf(100))
   w.disk.tamper(fileOf(4), w.disk.peek(fileOf(4)).subarray(0, 250))
   w.disk.hook = ({ path }) => (path.includes('set-aside') ? new DiskError('ENOSPC', 'no inodes') : undefined)
-  t.throws(() => w.reopenUnclean(), /no room to quarantine/)
+  t.throws(() => w.reopenUnclean(), /no room to set aside/)
   t.same([w.disk.peek(fileOf(8)).length, w.disk.peek(fileOf(12)).length], [400, 200])
   w.disk.hook = undefined
   t.equal(w.open().logEndOffset, 6)

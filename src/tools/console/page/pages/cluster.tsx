@@ -163,7 +163,7 @@ function Nodes({ nodes, state, controllerId, isCurrent }: NodesProps) {
   const { stalled } = useAbout()
   const statusOf = (node: Node) =>
     isUp(node, state) && (node.id === state?.steppedBack || stalled.includes(node.id)) ? (
-      <Status tone="warn">{stalled.includes(node.id) ? 'Stalled' : 'Demoted'}</Status>
+      <Status tone="warn">{stalled.includes(node.id) ? 'Stalled' : 'Stepped back'}</Status>
     ) : (
       <NodeStatus isUp={isUp(node, state)} isSilent={state?.silent.includes(node.id)} />
     )

@@ -101,7 +101,7 @@ function remarksOfState(loaded: Loaded<State>): Remark[] {
   remarks.push(...remarksOfSilence(silent))
   if (lacksController(state)) remarks.push({ tone: 'bad', text: 'There is no active controller.', page: 'cluster' })
   if (state.steppedBack !== null)
-    remarks.push({ tone: 'warn', text: `Broker ${state.steppedBack} is demoted.`, page: '' })
+    remarks.push({ tone: 'warn', text: `Broker ${state.steppedBack} has stepped back.`, page: '' })
   const others = troubles.filter(
     ({ kind }) => !['broker-down', 'controller-down', 'no-quorum', 'stepped-back'].includes(kind),
   )
