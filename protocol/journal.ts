@@ -1,5 +1,5 @@
 // The facts in a broker's journal, as they travel to the tools. Each holds only what this one broker has seen. A Fetch
-// names no group, so src/journal/account.ts joins the journals of all brokers to find it.
+// names no group, so src/journal/event-builder.ts joins the journals of all brokers to find it.
 
 import type { Denial } from './denial.ts'
 import type { Offsets } from './offsets.ts'

@@ -70,7 +70,7 @@ t.test('the contents of src/README.md list each of its walks', async (t) => {
 t.test('wrongReferences() finds references to missing files and undeclared identifiers in Markdown', async (t) => {
   const partition = '`src/replica/partition.ts`'
   const check = (text: string, expected: string[]) => t.same(wrongReferences(text), expected, text)
-  check(`${partition} \`Partition.apply\` and \`Partition.#becomeLeader\`, \`partitionKey\``, [])
+  check(`${partition} \`Partition.apply\` and \`Partition.#becomeLeader\`, \`topicIdPartitionKey\``, [])
   check('1. `src/log/log.ts`\n   `Log` has the state `open`, see `src/log` and `acks=all`', [])
   check('`src/replica/room.ts` `Room`', [
     'src/replica/room.ts does not exist',
@@ -83,5 +83,5 @@ t.test('wrongReferences() finds references to missing files and undeclared ident
   check(`${partition} calls \`Partition.bury\``, ['Partition.bury is not declared in src/replica/partition.ts'])
   check(`\`src/log/log.ts\` ${partition} \`Log\``, ['Log is not declared in src/replica/partition.ts'])
   check(`${partition}\n\n\`Partition.apply\``, ['Partition.apply is not declared in a file named before it'])
-  check(`- ${partition}\n- \`partitionKey\``, ['partitionKey is not declared in a file named before it'])
+  check(`- ${partition}\n- \`topicIdPartitionKey\``, ['partitionKey is not declared in a file named before it'])
 })

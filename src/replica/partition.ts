@@ -44,7 +44,8 @@ export interface PartitionContext {
  * Returns a key for a partition. The key contains the topic id, so it changes if the topic is deleted and created
  * again.
  */
-export const partitionKey = ({ topicId, index }: { topicId: string; index: number }): string => `${topicId}:${index}`
+export const topicIdPartitionKey = ({ topicId, index }: { topicId: string; index: number }): string =>
+  `${topicId}:${index}`
 
 /**
  * The copy of a partition's log that is built in another log directory while the replica is moving to that directory
@@ -104,7 +105,7 @@ export class Partition {
   readonly topic: string
   readonly topicId: string
   readonly index: number
-  /** The partition's `partitionKey`, which is made of its topic id and index. */
+  /** The partition's `topicIdPartitionKey`, which is made of its topic id and index. */
   readonly key: string
   config: TopicConfig
   /** The copy of the log in the directory to which the replica is being moved. Undefined if no move is in progress. */
@@ -151,7 +152,7 @@ export class Partition {
     this.topic = log.topic
     this.topicId = log.topicId
     this.index = log.partition
-    this.key = partitionKey(this)
+    this.key = topicIdPartitionKey(this)
     this.#log = log
     this.config = config
     this.#ackableEnd = log.logEndOffset

@@ -21,7 +21,7 @@ t.test("a finding names a setting of the client's own library, whichever that is
 t.test('a finding names a limit for slow handlers in each library but kafka-go, which has none', async (t) => {
   for (const library of Object.keys(GRANTED).filter((name) => name !== 'Odradek')) {
     const groups = new Map([['billing', { members: [client(library)] }]])
-    const survey = { clients: [client(library)], groups, chronicle: { groups: new Map() } } as unknown as Survey
+    const survey = { clients: [client(library)], groups, consumers: { groups: new Map() } } as unknown as Survey
     const advice = adviceOnDropouts(survey, 'billing', (limit) => `Raise ${limit}`)
     t.match(advice, library === 'kafka-go' ? /^A slow handler does not/ : /^Raise \S+$/, library)
   }

@@ -1,10 +1,10 @@
-import type { FetchRequest } from '../../../protocol/api/01-fetch.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
+import { partitionKey, type TopicPartition } from '../../../protocol/topic-partition.ts'
 import { BoundedMap } from '../../base/bounded.ts'
 import type { RequestHeader } from '../../base/request.ts'
 import type { Clock } from '../../base/time.ts'
 import type { TopicImage } from '../../metadata/image.ts'
-import type { Cursor, Facts, Link, Listing, Member, Place } from '../witness/facts.ts'
+import type { Facts, FetchPosition, Link, Listing, Member, Place } from '../witness/facts.ts'
 
 /** A member that makes no progress for this long is paused, or does not poll. Test runners give a test 5 seconds. */
 const STEP_WITHIN_MS = 2000
@@ -15,17 +15,10 @@ const STARTED_WITHIN_MS = 30_000
 const FETCHES_WITHIN_MS = 6000
 const MAX_TRACKED = 10_000
 
-interface TopicPartition {
-  readonly topic: string
-  readonly partition: number
-}
-
 interface Group {
   readonly groupId: string
   readonly members: readonly { readonly memberId: string; readonly partitions: readonly TopicPartition[] }[]
 }
-
-const partitionKey = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`
 
 interface Assignment {
   readonly clientId: string
@@ -37,17 +30,8 @@ interface Assignment {
   looksSinceStep: number
 }
 
-/** The last Fetch of a connection, with the partitions that its session implies. */
-interface LastFetch {
-  atMs: number
-  /** By partition. Those that a full Fetch has omitted stay, but are not `isAsked`. */
-  readonly cursors: Map<string, Cursor>
-}
-
-const keyOf = ({ topic, index }: Cursor): string => partitionKey({ topic, partition: index })
-
 /** The members with one client id that are assigned one partition, each in another group. */
-interface Claims {
+interface Assignees {
   /** Those for which no connection fetches. */
   unserved: number
   lastAssignedMs: number
@@ -63,10 +47,12 @@ export class Positions implements Facts {
   readonly #assignments = new BoundedMap<string, Map<string, Assignment>>(MAX_TRACKED)
   /** The assignments whose members may still be finding their positions, with the offsets asked for so far. */
   readonly #starting = new BoundedMap<Assignment, Set<string>>(MAX_TRACKED)
-  readonly #fetches = new BoundedMap<Link, LastFetch>(MAX_TRACKED)
+  readonly #fetchPositions: () => Iterable<FetchPosition>
+  readonly #lastFetchMs = new WeakMap<Link, number>()
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, fetchPositions: () => Iterable<FetchPosition>) {
     this.#clock = clock
+    this.#fetchPositions = fetchPositions
   }
 
   assigned(link: Link, member: Member): void {
@@ -112,39 +98,8 @@ export class Positions implements Facts {
     }
   }
 
-  requested(link: Link, { apiKey }: RequestHeader, request: unknown): void {
-    const last = apiKey === API_KEY.FETCH ? this.#fetches.get(link) : undefined
-    if (last === undefined) return
-    last.atMs = this.#clock.monotonicMs()
-    const { forgottenTopicsData } = request as FetchRequest
-    if (forgottenTopicsData.length === 0) return
-    const forgotten = new Map(forgottenTopicsData.map((one) => [one.topic || one.topicId, new Set(one.partitions)]))
-    for (const [key, cursor] of last.cursors)
-      if ((forgotten.get(cursor.topicId) ?? forgotten.get(cursor.topic))?.has(cursor.index)) last.cursors.delete(key)
-  }
-
-  fetching(link: Link, cursor: Cursor): void {
-    if (!this.#fetches.has(link)) this.#fetches.set(link, { atMs: this.#clock.monotonicMs(), cursors: new Map() })
-    this.#fetches.get(link)!.cursors.set(keyOf(cursor), cursor)
-  }
-
-  /** After OFFSET_OUT_OF_RANGE the client looks for a new position. */
-  fetchFailed(link: Link, cursor: Cursor): void {
-    this.#fetches.get(link)?.cursors.delete(keyOf(cursor))
-  }
-
-  disconnected(link: Link): void {
-    this.#fetches.delete(link)
-  }
-
-  /**
-   * Drops the connections of killed nodes, which never close and would keep the whole node in memory. Returns whether it
-   * has dropped any, since those of running nodes go too.
-   */
-  forgetFetches(): boolean {
-    const hadAny = this.#fetches.size > 0
-    this.#fetches.clear()
-    return hadAny
+  requested(link: Link, { apiKey }: RequestHeader): void {
+    if (apiKey === API_KEY.FETCH) this.#lastFetchMs.set(link, this.#clock.monotonicMs())
   }
 
   /**
@@ -153,7 +108,7 @@ export class Positions implements Facts {
    * @param hasInput whether the group subscribes to a topic that exists
    */
   missingIn(group: Group, others: readonly Group[], hasInput = false): string | undefined {
-    const claims = this.#claimsOf([group, ...others])
+    const assignees = this.#assigneesOf([group, ...others])
     const nowMs = this.#clock.monotonicMs()
     // A leader that lacks the metadata assigns nothing, and soon joins again, as kafka-python does on a slow machine.
     const awaitsRejoin = hasInput && group.members.every(({ partitions }) => partitions.length === 0)
@@ -166,7 +121,7 @@ export class Positions implements Facts {
       if (!assignment.isSent) first ??= `member ${memberId} has not asked for its assignment yet`
       const missing = partitions
         .map(partitionKey)
-        .find((key) => claims.get(`${key} ${assignment.clientId}`)!.unserved > 0)
+        .find((key) => assignees.get(`${key} ${assignment.clientId}`)!.unserved > 0)
       if (missing !== undefined) first ??= `member ${memberId} has not fetched from ${missing} yet`
     }
     return first
@@ -175,15 +130,13 @@ export class Positions implements Facts {
   /** Whether a client keeps fetching a partition, and only beyond this offset. */
   fetchesPast(clientId: string, place: TopicPartition, offset: number): boolean {
     const sinceMs = this.#clock.monotonicMs() - FETCHES_WITHIN_MS
-    const readers = [...this.#fetches].flatMap(([link, { atMs, cursors }]) => {
-      const cursor = link.clientId === clientId ? cursors.get(partitionKey(place)) : undefined
-      return cursor?.isAsked ? [atMs > sinceMs && cursor.offset > offset] : []
-    })
-    return readers.length > 0 && readers.every(Boolean)
+    const wanted = partitionKey(place)
+    const own = [...this.#fetchPositions()].filter(({ link, key }) => link.clientId === clientId && key === wanted)
+    return own.length > 0 && own.every((one) => this.#lastFetchMs.get(one.link)! > sinceMs && one.offset > offset)
   }
 
-  #claimsOf(groups: readonly Group[]): Map<string, Claims> {
-    const all = new Map<string, Claims>()
+  #assigneesOf(groups: readonly Group[]): Map<string, Assignees> {
+    const all = new Map<string, Assignees>()
     const members = groups.flatMap(({ groupId, members }) => members.map((member) => ({ groupId, ...member })))
     for (const { groupId, memberId, partitions } of members) {
       const assignment = this.#assignments.get(groupId)?.get(memberId)
@@ -194,12 +147,10 @@ export class Positions implements Facts {
         all.set(key, { unserved: unserved + 1, lastAssignedMs: Math.max(lastAssignedMs, assignment.atMs) })
       }
     }
-    for (const [{ clientId }, { atMs, cursors }] of this.#fetches) {
-      for (const [key, { isAsked }] of cursors) {
-        const claims = all.get(`${key} ${clientId}`)
-        // An older Fetch may be that of the partition's former owner.
-        if (isAsked && claims !== undefined && atMs >= claims.lastAssignedMs) claims.unserved--
-      }
+    for (const { link, key } of this.#fetchPositions()) {
+      const assignees = all.get(`${key} ${link.clientId}`)
+      // An older Fetch may be that of the partition's former owner.
+      if (assignees !== undefined && this.#lastFetchMs.get(link)! >= assignees.lastAssignedMs) assignees.unserved--
     }
     return all
   }

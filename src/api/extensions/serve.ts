@@ -30,16 +30,16 @@ export function serveExtension(
   const { prefix, row } = found
   const argument = row.decode(key.slice(prefix.length))
   if (argument === undefined) return { malformed: `The argument after "${prefix}" is malformed.` }
-    demand(services, context, row.right, 'CLUSTER')
-    const may = {
-      group: rightTo(services, context, 'DESCRIBE', 'GROUP'),
-      topic: rightTo(services, context, 'DESCRIBE', 'TOPIC'),
-      transactionalId: rightTo(services, context, 'DESCRIBE', 'TRANSACTIONAL_ID'),
-      acls: () => mayOnCluster(services, context, 'DESCRIBE'),
-    }
-    const answer = row.answer(argument, { services, context, may })
-    if (answer === undefined) return undefined
-    return answer instanceof Promise ? answer.then((later) => entriesOf(key, later)) : entriesOf(key, answer)
+  demand(services, context, row.right, 'CLUSTER')
+  const may = {
+    group: rightTo(services, context, 'DESCRIBE', 'GROUP'),
+    topic: rightTo(services, context, 'DESCRIBE', 'TOPIC'),
+    transactionalId: rightTo(services, context, 'DESCRIBE', 'TRANSACTIONAL_ID'),
+    acls: () => mayOnCluster(services, context, 'DESCRIBE'),
+  }
+  const answer = row.answer(argument, { services, context, may })
+  if (answer === undefined) return undefined
+  return answer instanceof Promise ? answer.then((later) => entriesOf(key, later)) : entriesOf(key, answer)
 }
 
 function entriesOf(name: string, answer: unknown): ConfigEntry[] {

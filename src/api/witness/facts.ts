@@ -29,6 +29,13 @@ export interface Cursor extends Place {
   readonly isAsked: boolean
 }
 
+/** A connection that is fetching a partition, by its `partitionKey`, from an offset. */
+export interface FetchPosition {
+  readonly link: Link
+  readonly key: string
+  readonly offset: number
+}
+
 /** The answer of ListOffsets for one partition. */
 export interface Listing {
   readonly index: number

@@ -1,13 +1,14 @@
 import type { FetchRequest, FetchResponse } from '../../../protocol/api/01-fetch.ts'
 import type { ListOffsetsRequest } from '../../../protocol/api/02-list-offsets.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
+import { partitionKey } from '../../../protocol/topic-partition.ts'
 import type { FileRange } from '../../base/chunks.ts'
 import type { TopicImage } from '../../metadata/image.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { fetcherOf } from '../of-cluster.ts'
-import type { Cursor, Link, Listing } from './facts.ts'
-import { reading, type Scene } from './reading.ts'
+import type { Cursor, FetchPosition, Link, Listing } from './facts.ts'
+import { type ReadingContext, reading } from './reading.ts'
 
 const READ_COMMITTED = 1
 const NO_SESSION = -1
@@ -37,7 +38,13 @@ interface Fetcher {
   readonly cursors: Map<string, Map<number, Followed>>
   /** The number of its last full Fetch. */
   fullIn: number
+  /** A session that knows topics by name keeps its offsets when a topic is created again. By `partitionKey`. */
+  ofDeleted?: Map<string, number> | undefined
 }
+
+const newFetcher = (): Fetcher => ({ cursors: new Map(), fullIn: 0 })
+
+const keyOf = ({ topic, index }: Pick<Cursor, 'topic' | 'index'>): string => partitionKey({ topic, partition: index })
 
 class Followed implements Cursor {
   readonly topic: string
@@ -50,6 +57,8 @@ class Followed implements Cursor {
   namedIn = 0
   /** The number of the last Fetch of which the listeners were told, or 0 if they must hear of the next. */
   toldIn = 0
+  /** The number of the last Fetch before an error for the partition, or before its session forgot it. */
+  droppedAfter = 0
   readonly #fetcher: Fetcher
 
   constructor(fetcher: Fetcher, replica: Partition) {
@@ -62,6 +71,10 @@ class Followed implements Cursor {
 
   get isAsked(): boolean {
     return this.namedIn >= this.#fetcher.fullIn
+  }
+
+  get hasPosition(): boolean {
+    return this.isAsked && this.namedIn > this.droppedAfter
   }
 }
 
@@ -83,15 +96,14 @@ export class Fetches {
     this.#mayRead = mayRead
   }
 
-  requested(request: FetchRequest, scene: Scene): void {
-    const { link, tell, topicOf } = scene
+  requested(request: FetchRequest, context: ReadingContext): void {
+    const { link, tell, topicOf } = context
     if (fetcherOf(request).isBroker || !link.connection.isOpen) return
-    const fetcher = this.#fetchers.get(link) ?? this.#fetchers.set(link, { cursors: new Map(), fullIn: 0 }).get(link)!
-    this.#number++
-    if (request.sessionEpoch <= 0) fetcher.fullIn = this.#number
+    const fetcher = this.#fetchers.getOrInsertComputed(link, newFetcher)
+    this.#begin(fetcher, request, context)
     for (const { topic: name, topicId, partitions } of request.topics) {
       const topic = topicOf(name, topicId)
-      if (topic !== undefined) this.#move(fetcher, topic, partitions, scene)
+      if (topic !== undefined) this.#move(fetcher, topic, partitions, context)
     }
     if (this.#changed.length === 0) return
     const options = { isCommitted: request.isolationLevel === READ_COMMITTED, hasRack: Boolean(request.rackId) }
@@ -103,7 +115,18 @@ export class Fetches {
     }
   }
 
-  #move(fetcher: Fetcher, { name, id }: TopicImage, asked: Asked, { link, tell }: Scene): void {
+  #begin(fetcher: Fetcher, request: FetchRequest, { topicOf }: ReadingContext): void {
+    for (const { topic, topicId, partitions } of request.forgottenTopicsData) {
+      const name = topic || topicOf(undefined, topicId)?.name
+      if (name !== undefined) for (const index of partitions) this.#drop(fetcher, name, index)
+    }
+    this.#number++
+    if (request.sessionEpoch > 0) return
+    fetcher.fullIn = this.#number
+    fetcher.ofDeleted = request.sessionEpoch === 0 && request.topics[0]?.topic ? new Map() : undefined
+  }
+
+  #move(fetcher: Fetcher, { name, id }: TopicImage, asked: Asked, { link, tell }: ReadingContext): void {
     if (!fetcher.cursors.has(name) && this.#mayRead(link, name)) fetcher.cursors.set(name, new Map())
     const cursors = fetcher.cursors.get(name)
     if (cursors === undefined) return
@@ -126,8 +149,8 @@ export class Fetches {
   }
 
   readonly readings = [
-    reading(API_KEY.FETCH, (request, response, scene) => {
-      if (!fetcherOf(request).isBroker) this.#answered(response, scene)
+    reading(API_KEY.FETCH, (request, response, context) => {
+      if (!fetcherOf(request).isBroker) this.#answered(response, context)
     }),
     reading(API_KEY.LIST_OFFSETS, (request, { topics }, { link, tell, topicOf }) => {
       const notForEnd = notAskedForEnd(request)
@@ -150,19 +173,38 @@ export class Fetches {
     this.#forgotten = this.#number
   }
 
+  /** Leaves out a partition after an error such as OFFSET_OUT_OF_RANGE, until a Fetch names it again. */
+  *positions(): Generator<FetchPosition> {
+    for (const [link, { cursors, ofDeleted = [] }] of this.#fetchers) {
+      for (const [key, offset] of ofDeleted) yield { link, key, offset }
+      for (const ofTopic of cursors.values())
+        for (const cursor of ofTopic.values())
+          if (cursor.hasPosition) yield { link, key: keyOf(cursor), offset: cursor.offset }
+    }
+  }
+
+  #drop({ cursors, ofDeleted }: Fetcher, topic: string, index: number): void {
+    ofDeleted?.delete(keyOf({ topic, index }))
+    const cursor = cursors.get(topic)?.get(index)
+    if (cursor !== undefined) cursor.droppedAfter = this.#number
+  }
+
   forget(link: Link): void {
     for (const { size } of this.#fetchers.get(link)?.cursors.values() ?? []) this.#count -= size
     this.#fetchers.delete(link)
   }
 
   forgetTopic(name: string): void {
-    for (const { cursors: ofLink } of this.#fetchers.values()) {
+    for (const { cursors: ofLink, ofDeleted } of this.#fetchers.values()) {
+      for (const cursor of ofLink.get(name)?.values() ?? [])
+        if (cursor.hasPosition) ofDeleted?.set(keyOf(cursor), cursor.offset)
       this.#count -= ofLink.get(name)?.size ?? 0
       ofLink.delete(name)
     }
   }
 
-  #answered({ responses = [] }: typeof FetchResponse.Input, { link, tell, topicOf }: Scene): void {
+  #answered({ responses = [] }: typeof FetchResponse.Input, context: ReadingContext): void {
+    const { link, tell, topicOf } = context
     const ofLink = this.#fetchers.get(link)?.cursors
     for (const { topic, topicId, partitions } of responses) {
       const name = topic || topicOf(undefined, topicId)?.name
@@ -174,10 +216,15 @@ export class Fetches {
         if (cursor === undefined) continue
         cursor.toldIn = 0
         this.#skipCleared(cursor)
-        if (errorCode) tell.fetchFailed(link, cursor)
+        if (errorCode) this.#failed(cursor, context)
         else tell.delivered(link, cursor, piecesOf(records))
       }
     }
+  }
+
+  #failed(cursor: Followed, { link, tell }: ReadingContext): void {
+    cursor.droppedAfter = this.#number
+    tell.fetchFailed(link, cursor)
   }
 
   /** A Fetch from an offset that a test has cleared is served from the new log start, also if it was already waiting. */
@@ -186,10 +233,11 @@ export class Fetches {
     if (cursor.offset >= 0) cursor.offset = Math.max(cursor.offset, cursor.clearedOffset)
   }
 
-  #add(fetcher: Fetcher, replica: Partition, tell: Scene['tell']): Followed | undefined {
+  #add(fetcher: Fetcher, replica: Partition, tell: ReadingContext['tell']): Followed | undefined {
     if (this.#count >= MAX_CURSORS) return void tell.overlooked()
     const cursors = fetcher.cursors.get(replica.topic)!
     if (!cursors.has(replica.index)) this.#count++
+    fetcher.ofDeleted?.delete(keyOf(replica))
     return cursors.set(replica.index, new Followed(fetcher, replica)).get(replica.index)
   }
 }

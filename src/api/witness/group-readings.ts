@@ -2,7 +2,7 @@
 import type { OffsetCommitRequest, OffsetCommitResponse } from '../../../protocol/api/08-offset-commit.ts'
 import type { TxnOffsetCommitRequest } from '../../../protocol/api/28-txn-offset-commit.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
-import { placeIn, reading, type Scene } from './reading.ts'
+import { placeIn, type ReadingContext, reading } from './reading.ts'
 
 /** In consumer, share and streams groups, members also join and leave with a heartbeat. */
 function readHeartbeat(
@@ -13,7 +13,7 @@ function readHeartbeat(
     assignment?: unknown
     activeTasks?: unknown
   },
-  { link, tell }: Scene,
+  { link, tell }: ReadingContext,
 ): void {
   if (response.errorCode) return
   const { groupId, memberEpoch } = request
@@ -26,7 +26,7 @@ function readHeartbeat(
 function readCommit(
   request: OffsetCommitRequest | TxnOffsetCommitRequest,
   response: Pick<typeof OffsetCommitResponse.Input, 'topics'>,
-  { link, tell, topicOf }: Scene,
+  { link, tell, topicOf }: ReadingContext,
 ): void {
   const refused = new Set<string>()
   for (const { name, topicId, partitions } of response.topics)
@@ -54,7 +54,7 @@ interface LookedUpTopic {
 function readLookUp(
   groupId: string,
   { name, topicId, partitions }: LookedUpTopic,
-  { link, tell, topicOf }: Scene,
+  { link, tell, topicOf }: ReadingContext,
 ): void {
   const topic = topicOf(name, topicId)
   for (const { partitionIndex, committedOffset, errorCode } of partitions) {
@@ -81,9 +81,9 @@ export const GROUP_READINGS = [
   reading(API_KEY.SHARE_GROUP_HEARTBEAT, readHeartbeat),
   reading(API_KEY.STREAMS_GROUP_HEARTBEAT, readHeartbeat),
 
-  reading(API_KEY.OFFSET_FETCH, ({ groupId }, { topics = [], groups = [], errorCode }, scene) => {
+  reading(API_KEY.OFFSET_FETCH, ({ groupId }, { topics = [], groups = [], errorCode }, context) => {
     for (const group of [{ groupId, topics, errorCode }, ...groups])
-      if (!group.errorCode) for (const topic of group.topics) readLookUp(group.groupId, topic, scene)
+      if (!group.errorCode) for (const topic of group.topics) readLookUp(group.groupId, topic, context)
   }),
   reading(API_KEY.OFFSET_COMMIT, readCommit),
   reading(API_KEY.TXN_OFFSET_COMMIT, readCommit),

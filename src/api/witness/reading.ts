@@ -3,7 +3,7 @@ import type { TopicImage } from '../../metadata/image.ts'
 import type { Facts, Link, Place } from './facts.ts'
 
 /** What the readers of a request and its response work with. */
-export interface Scene {
+export interface ReadingContext {
   readonly link: Link
   readonly tell: Required<Facts>
   /** A request names a topic either by its name or by its id. */
@@ -11,14 +11,14 @@ export interface Scene {
 }
 
 /** @param error the first error code of the response */
-export type Reading = (request: never, response: never, scene: Scene, error: number) => void
+export type Reading = (request: never, response: never, context: ReadingContext, error: number) => void
 
 export const reading = <Key extends ApiKey>(
   key: Key,
   read: (
     request: ApiOf<Key>['request']['T'],
     response: ApiOf<Key>['response']['Input'],
-    scene: Scene,
+    context: ReadingContext,
     error: number,
   ) => void,
 ): [number, Reading] => [key, read]

@@ -2,7 +2,7 @@
 import type { ShareFetchRequest } from '../../../protocol/api/78-share-fetch.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import type { Member, Place } from './facts.ts'
-import { placeIn, reading, type Scene } from './reading.ts'
+import { placeIn, type ReadingContext, reading } from './reading.ts'
 
 type Request = Pick<ShareFetchRequest, 'groupId' | 'memberId' | 'topics'>
 type Batch = Request['topics'][number]['partitions'][number]['acknowledgementBatches'][number]
@@ -14,8 +14,8 @@ interface Answer {
 
 const memberOf = ({ groupId, memberId }: Request): Member => ({ groupId: groupId ?? '', memberId: memberId ?? '' })
 
-function readAcknowledgements(request: Request, answer: Answer, errorField: string, scene: Scene): void {
-  const { link, tell, topicOf } = scene
+function readAcknowledgements(request: Request, answer: Answer, errorField: string, context: ReadingContext): void {
+  const { link, tell, topicOf } = context
   if (!request.groupId || answer.errorCode) return
   const member = memberOf(request)
   const refused = new Set(
@@ -34,12 +34,12 @@ function readAcknowledgements(request: Request, answer: Answer, errorField: stri
     const place = placeIn(topicOf(undefined, topicId), partitionIndex)
     if (place === undefined) continue
     tell.shareFetching(link, member, place)
-    if (!refused.has(key)) for (const batch of acknowledgementBatches) readBatch(batch, member, place, scene)
+    if (!refused.has(key)) for (const batch of acknowledgementBatches) readBatch(batch, member, place, context)
   }
 }
 
 /** One type stands for the whole batch. Otherwise each offset has its own. */
-function readBatch(batch: Batch, member: Member, place: Place, { link, tell }: Scene): void {
+function readBatch(batch: Batch, member: Member, place: Place, { link, tell }: ReadingContext): void {
   const { firstOffset, lastOffset, acknowledgeTypes } = batch
   for (const [at, type] of acknowledgeTypes.entries()) {
     const end = acknowledgeTypes.length === 1 ? lastOffset + 1 : firstOffset + at + 1
@@ -48,12 +48,12 @@ function readBatch(batch: Batch, member: Member, place: Place, { link, tell }: S
 }
 
 export const SHARE_READINGS = [
-  reading(API_KEY.SHARE_ACKNOWLEDGE, (request, answer, scene) =>
-    readAcknowledgements(request, answer, 'errorCode', scene),
+  reading(API_KEY.SHARE_ACKNOWLEDGE, (request, answer, context) =>
+    readAcknowledgements(request, answer, 'errorCode', context),
   ),
-  reading(API_KEY.SHARE_FETCH, (request, answer, scene) => {
-    const { link, tell, topicOf } = scene
-    readAcknowledgements(request, answer, 'acknowledgeErrorCode', scene)
+  reading(API_KEY.SHARE_FETCH, (request, answer, context) => {
+    const { link, tell, topicOf } = context
+    readAcknowledgements(request, answer, 'acknowledgeErrorCode', context)
     for (const { topicId, partitions } of link.connection.isOpen === false ? [] : (answer.responses ?? [])) {
       const topic = topicOf(undefined, topicId)
       if (topic && !partitions[0]?.errorCode) tell.fetchedFrom(link, topic.name)

@@ -15,12 +15,12 @@ import type { RequestLog } from '../activity/request-log.ts'
 import { type Authorizing, mayOnCluster, rightTo } from '../authorize.ts'
 import { CloseConnection, type ClusterAccess } from '../handler.ts'
 import { withDenial } from './denials.ts'
-import { allOf, type Facts } from './facts.ts'
+import { allOf, type Facts, type FetchPosition } from './facts.ts'
 import { apiName, type Failure, isNormalStep, subjectOf } from './failure.ts'
 import { Fetches, type Replicas } from './fetches.ts'
 import { firstError } from './first-error.ts'
 import { GROUP_READINGS } from './group-readings.ts'
-import type { Reading, Scene } from './reading.ts'
+import type { Reading, ReadingContext } from './reading.ts'
 import { SHARE_READINGS } from './share-readings.ts'
 import { TOPIC_READINGS } from './topic-readings.ts'
 
@@ -50,7 +50,7 @@ export class Witness {
   readonly #fetches: Fetches
   readonly #readings: ReadonlyMap<number, Reading>
   /** Null marks the connection of another node. */
-  readonly #known = new WeakMap<ClientConnection, Scene | null>()
+  readonly #known = new WeakMap<ClientConnection, ReadingContext | null>()
   #connections = 0
   readonly #tell: Required<Facts>
 
@@ -58,7 +58,7 @@ export class Witness {
     this.#options = options
     this.#tell = allOf(options.listeners, options.guest)
     this.#fetches = new Fetches(options.replicas, ({ connection }, topic) =>
-      rightTo(options.services, contextOf(connection), 'READ', 'TOPIC')(topic),
+      rightTo(options.services, requestContextOf(connection), 'READ', 'TOPIC')(topic),
     )
     this.#readings = new Map([...this.#fetches.readings, ...TOPIC_READINGS, ...GROUP_READINGS, ...SHARE_READINGS])
   }
@@ -70,12 +70,12 @@ export class Witness {
     // The connection gets its software name only from the handler.
     const isOfNode =
       apiKey === API_KEY.API_VERSIONS && (request as ApiVersionsRequest).clientSoftwareName === NODE_SOFTWARE_NAME
-    const scene = isOfNode ? undefined : this.#sceneOf(incoming)
-    scene?.tell.requested(scene.link, incoming.header, request)
-    if (scene !== undefined && apiKey === API_KEY.FETCH) {
+    const context = isOfNode ? undefined : this.#contextOf(incoming)
+    context?.tell.requested(context.link, incoming.header, request)
+    if (context !== undefined && apiKey === API_KEY.FETCH) {
       // A chaos run takes each Fetch as a sign that its reader lives.
       if (guest() !== undefined) this.retell()
-      this.#fetches.requested(request as never, scene)
+      this.#fetches.requested(request as never, context)
     }
     return services.requests === undefined ? 0 : services.clock.monotonicMs()
   }
@@ -89,38 +89,43 @@ export class Witness {
     startedMs = 0,
     throttleMs = 0,
   ): void {
-    const scene = this.#sceneOf(incoming)
-    if (scene === undefined && this.#options.services.requests === undefined) return
+    const context = this.#contextOf(incoming)
+    if (context === undefined && this.#options.services.requests === undefined) return
     if (response instanceof CloseConnection) {
-      this.#log(incoming, scene, startedMs, response.message)
+      this.#log(incoming, context, startedMs, response.message)
       this.closed(incoming, request, response.isInjected ? null : undefined)
       return
     }
     const { apiKey } = incoming.header
     const error = firstError(apiKey, response)
-    this.#log(incoming, scene, startedMs, error)
-    if (scene === undefined) return
+    this.#log(incoming, context, startedMs, error)
+    if (context === undefined) return
     const failure =
       error === ErrorCode.NONE ? undefined : this.#failure(incoming, request, response, error, clusterAccess)
-    scene.tell.answered(scene.link, { incoming, request, response, error, failure })
-    if (throttleMs > 0) scene.tell.throttled(scene.link, apiKey, throttleMs)
+    context.tell.answered(context.link, { incoming, request, response, error, failure })
+    if (throttleMs > 0) context.tell.throttled(context.link, apiKey, throttleMs)
     if (request !== undefined && (response !== null || apiKey === API_KEY.PRODUCE))
-      this.#readings.get(apiKey)?.(request as never, response as never, scene, error)
+      this.#readings.get(apiKey)?.(request as never, response as never, context, error)
   }
 
-  #log(incoming: IncomingRequest, scene: Scene | undefined, startedMs: number, failure: number | string): void {
+  #log(
+    incoming: IncomingRequest,
+    context: ReadingContext | undefined,
+    startedMs: number,
+    failure: number | string,
+  ): void {
     const { requests, clock } = this.#options.services
     const { header, bytes } = incoming
-    requests?.add(clock.wallMs(), header, bytes, clock.monotonicMs() - startedMs, failure, scene?.link.role)
+    requests?.add(clock.wallMs(), header, bytes, clock.monotonicMs() - startedMs, failure, context?.link.role)
   }
 
   /** The broker closes a connection because of this request. The reason is null if a test has injected that. */
   closed(incoming: IncomingRequest, request: unknown, reason: string | null = UNTOLD_REASON): void {
-    const scene = this.#sceneOf(incoming)
+    const context = this.#contextOf(incoming)
     const failure =
       reason === null ? { error: 'connection closed', isInjected: true } : { error: `connection closed: ${reason}` }
     const exchange = { incoming, request, response: null, error: ErrorCode.NONE, failure }
-    scene?.tell.answered(scene.link, exchange)
+    context?.tell.answered(context.link, exchange)
   }
 
   turnedAway(clientId: string | null, connection: ClientConnection, { error, message }: LoginRefusal): void {
@@ -138,6 +143,10 @@ export class Witness {
     return this.#known.get(connection)?.link
   }
 
+  fetchPositions(): Iterable<FetchPosition> {
+    return this.#fetches.positions()
+  }
+
   /** To be called when the listeners have forgotten where consumers read. */
   retell(): void {
     this.#fetches.retell()
@@ -148,7 +157,7 @@ export class Witness {
   }
 
   /** A name alone hides no client: a node needs the right of a node, and a tool that to diagnostics. */
-  #sceneOf({ header, connection }: IncomingRequest): Scene | undefined {
+  #contextOf({ header, connection }: IncomingRequest): ReadingContext | undefined {
     let known = this.#known.get(connection)
     if (known === null) return undefined
     const isLogin = OF_LOGIN.includes(header.apiKey)
@@ -166,9 +175,9 @@ export class Witness {
     return known
   }
 
-  #add(connection: ClientConnection, clientId: string | null): Scene {
+  #add(connection: ClientConnection, clientId: string | null): ReadingContext {
     const link = new Link(connection, ++this.#connections, clientId)
-    const known: Scene = { link, tell: this.#tell, topicOf: this.#topicOf }
+    const known: ReadingContext = { link, tell: this.#tell, topicOf: this.#topicOf }
     this.#known.set(connection, known)
     connection.whenClosed?.(() => {
       this.#fetches.forget(link)
@@ -178,10 +187,10 @@ export class Witness {
   }
 
   #may(connection: ClientConnection, operation: Operation): boolean {
-    return mayOnCluster(this.#options.services, contextOf(connection), operation)
+    return mayOnCluster(this.#options.services, requestContextOf(connection), operation)
   }
 
-  readonly #topicOf: Scene['topicOf'] = (name, topicId) => {
+  readonly #topicOf: ReadingContext['topicOf'] = (name, topicId) => {
     const { topics } = this.#options.image()
     return name ? topics.byName.get(name) : topics.byId.get(topicId ?? '')
   }
@@ -220,4 +229,4 @@ export const witnessOfController = (
     isInjected: () => false,
   })
 
-const contextOf = (connection: ClientConnection) => ({ apiVersion: 0, clientId: '', connection })
+const requestContextOf = (connection: ClientConnection) => ({ apiVersion: 0, clientId: '', connection })

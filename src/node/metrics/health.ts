@@ -32,6 +32,10 @@ export function healthMetrics(nodeId: number, { disks, broker, logs }: NodeCompo
       logs.limit.removedBytes,
     ),
     gauge('odradek_broker_stepped_back', '1 while this broker has stepped back.', Number(hasSteppedBack)),
-    counter('odradek_broker_step_backs_total', 'Times that this broker has stepped back.', broker?.health.stepBacks ?? 0),
+    counter(
+      'odradek_broker_step_backs_total',
+      'Times that this broker has stepped back.',
+      broker?.health.stepBacks ?? 0,
+    ),
   ]
 }

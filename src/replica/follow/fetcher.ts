@@ -1,6 +1,6 @@
 import type { FetchResponse } from '../../../protocol/api/01-fetch.ts'
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
-import { type Partition, partitionKey } from '../partition.ts'
+import { type Partition, topicIdPartitionKey } from '../partition.ts'
 import { FetchSchedule } from './fetch-schedule.ts'
 import type { AskedPartition } from './fetch-session-client.ts'
 import { type Answered, FetchState } from './fetch-state.ts'
@@ -195,7 +195,7 @@ export class Fetcher {
     const answers: Answered[] = []
     for (const { topicId, partitions } of response.responses) {
       for (const answer of partitions) {
-        const state = this.#stateFor(partitionKey({ topicId, index: answer.partitionIndex }))
+        const state = this.#stateFor(topicIdPartitionKey({ topicId, index: answer.partitionIndex }))
         if (state !== undefined) answers.push({ state, answer })
       }
     }

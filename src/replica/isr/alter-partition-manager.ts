@@ -3,7 +3,7 @@ import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import type { LeaderEpoch, PartitionEpoch } from '../../base/brand.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Timer, Timers } from '../../base/time.ts'
-import { partitionKey } from '../partition.ts'
+import { topicIdPartitionKey } from '../partition.ts'
 import type { ReplicationPorts } from '../ports.ts'
 import type { IsrDecision } from './isr.ts'
 
@@ -65,7 +65,7 @@ export class AlterPartitionManager {
   }
 
   submit(item: AlterPartitionItem): void {
-    const key = partitionKey(item)
+    const key = topicIdPartitionKey(item)
     if (this.#items.has(key)) {
       item.settle(ErrorCode.OPERATION_NOT_ATTEMPTED)
       return
@@ -103,11 +103,12 @@ export class AlterPartitionManager {
     if (this.#closed) return
     const answers = new Map<string, PartitionAnswer>()
     for (const { topicId, partitions } of response.topics) {
-      for (const answer of partitions) answers.set(partitionKey({ topicId, index: answer.partitionIndex }), answer)
+      for (const answer of partitions)
+        answers.set(topicIdPartitionKey({ topicId, index: answer.partitionIndex }), answer)
     }
     let isMissing = false
     for (const item of sent) {
-      const answer = answers.get(partitionKey(item))
+      const answer = answers.get(topicIdPartitionKey(item))
       // The response lacks this partition, so its change is sent again with the next request.
       if (answer === undefined) isMissing = true
       else this.#settle(item, answer)
@@ -118,7 +119,7 @@ export class AlterPartitionManager {
 
   #settle(item: AlterPartitionItem, answer: PartitionAnswer): void {
     // Remove this ISR change first, because its `settle` callback may submit the next one for the same partition.
-    this.#items.delete(partitionKey(item))
+    this.#items.delete(topicIdPartitionKey(item))
     if (answer.errorCode !== ErrorCode.NONE) item.settle(answer.errorCode as ErrorCode)
     else item.settle({ isr: answer.isr, leaderEpoch: answer.leaderEpoch, partitionEpoch: answer.partitionEpoch })
   }

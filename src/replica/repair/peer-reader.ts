@@ -9,7 +9,7 @@ import type { Timer, Timers } from '../../base/time.ts'
 import type { Digest } from '../../log/operations/scrub/digest.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { fetchVersion, REPLICA_STATE_SINCE } from '../follow/inter-broker-versions.ts'
-import { type Partition, partitionKey } from '../partition.ts'
+import { type Partition, topicIdPartitionKey } from '../partition.ts'
 import type { LeaderLink, PartitionAnswer, ReplicationPorts } from '../ports.ts'
 import { type Answers, PeerQuestions, type Question } from './peer-questions.ts'
 
@@ -134,7 +134,7 @@ export class PeerReader {
     for (const { topicId, partitions } of responses) {
       for (const answer of partitions) {
         const records = answer.records && Buffer.from(answer.records)
-        answers.set(partitionKey({ topicId, index: answer.partitionIndex }), { ...answer, records })
+        answers.set(topicIdPartitionKey({ topicId, index: answer.partitionIndex }), { ...answer, records })
       }
     }
     return answers

@@ -1,6 +1,6 @@
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import type { Clock } from '../../base/time.ts'
-import { Account } from '../../journal/account.ts'
+import { EventBuilder } from '../../journal/event-builder.ts'
 import type { ClusterEvent } from '../../journal/events.ts'
 import { JournalMerge } from '../../journal/merge.ts'
 import type { Client, TopicMetadata } from './client.ts'
@@ -22,7 +22,7 @@ export class JournalReader {
   readonly #client: Client
   readonly #clock: Clock
   readonly #merge = new JournalMerge()
-  readonly #account = new Account()
+  readonly #builder = new EventBuilder()
 
   constructor(client: Client, clock: Clock) {
     this.#client = client
@@ -36,7 +36,7 @@ export class JournalReader {
    */
   async read(isLast = false, nodeIds: Iterable<number> = this.#client.brokers.keys()): Promise<ClusterEvent[]> {
     await Promise.all(Array.from(nodeIds, (nodeId) => this.#readBroker(nodeId)))
-    return this.#account.tell(this.#merge.take(isLast))
+    return this.#builder.tell(this.#merge.take(isLast))
   }
 
   async #readBroker(nodeId: number): Promise<void> {

@@ -34,7 +34,7 @@ export interface ProducerOptions extends SenderOptions {
 }
 
 /** What has become of the records so far, by their numbers. */
-export interface Account {
+export interface RecordOutcomes {
   readonly stored: number
   /** The highest number of a stored record. */
   readonly last: number
@@ -76,7 +76,7 @@ export class RecordProducer {
     return this.heldBytes >= this.#fullBytes
   }
 
-  get account(): Account {
+  get outcomes(): RecordOutcomes {
     const { sent: stored, lastNumber: last, unsettled } = this.#sender
     const parts = [
       ...this.#losses.map(({ kind, numbers }) => ({ numbers, isUnknown: kind === 'unconfirmed' })),
@@ -114,7 +114,7 @@ export class RecordProducer {
 
   /**
    * Holds a record. If the record names no partition, the hash of its key selects one, as in Kafka's Java client.
-   * @param number identifies the record in a `Loss` and in the `account`. It rises from record to record.
+   * @param number identifies the record in a `Loss` and in the `outcomes`. It rises from record to record.
    */
   add(topic: string, record: Omit<NewRecord, 'topic'>, number: number): void {
     const { key, value, headers, timestamp = this.#client.system.clock.wallMs() } = record
@@ -165,7 +165,7 @@ export class RecordProducer {
     return this.#send(0)
   }
 
-  /** Drops the records that are held, and waits for the outcome of the others, so that the `account` is final. */
+  /** Drops the records that are held, and waits for the outcome of the others, so that the `outcomes` are final. */
   abandon(): Promise<void> {
     this.#held.clear()
     return this.flush()

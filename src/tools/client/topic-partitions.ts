@@ -1,20 +1,16 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { partitionKey, type TopicPartition } from '../../../protocol/topic-partition.ts'
 import { type Client, type Connection, check, type TopicMetadata } from './client.ts'
 import { ClientError } from './client-error.ts'
 
-export const NO_LEADER = -1
+export { partitionKey, type TopicPartition }
 
-export interface TopicPartition {
-  readonly topic: string
-  readonly partition: number
-}
+export const NO_LEADER = -1
 
 /** A partition together with the id of its leader. The id is NO_LEADER if the partition has no leader. */
 export interface LedPartition extends TopicPartition {
   readonly leaderId: number
 }
-
-export const partitionKey = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`
 
 export const partitionText = ({ topic, partition }: TopicPartition): string => `Topic ${topic}, partition ${partition}`
 

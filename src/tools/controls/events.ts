@@ -1,7 +1,7 @@
 // Gives a test the events that `odradek watch` prints. It is loaded at the first use.
 import { isObject } from '../../base/json/value.ts'
 import { withTopicNames } from '../../base/topic-name.ts'
-import { Account } from '../../journal/account.ts'
+import { EventBuilder } from '../../journal/event-builder.ts'
 import { type ClusterEvent, fits } from '../../journal/events.ts'
 import { lineOf } from '../../journal/line.ts'
 import { JournalMerge } from '../../journal/merge.ts'
@@ -21,15 +21,15 @@ export function eventsOf(journals: readonly NodePages[], selection: EventSelecti
   if (kind !== undefined && !EVENT_KINDS.includes(kind))
     throw new TypeError(`there is no kind of event ${kind}; the kinds are ${EVENT_KINDS.join(', ')}`)
   const [topics, groupIds, clientIds] = [topic, groupId, clientId].map((name) => (name === undefined ? [] : [name]))
-  return [...writesFirst(sinceClear(accountOf(journals)))]
+  return [...writesFirst(sinceClear(clusterEventsOf(journals)))]
     .filter((event) => (kind ?? event.kind) === event.kind && fits(event, { topics, groupIds, clientIds, withTools }))
     .map((event) => ({ ...event, text: textOf(event) }))
 }
 
-export function accountOf(journals: readonly NodePages[]): ClusterEvent[] {
+export function clusterEventsOf(journals: readonly NodePages[]): ClusterEvent[] {
   const merge = new JournalMerge()
   for (const { nodeId, pages } of journals) for (const page of pages) merge.add(nodeId, page)
-  return new Account().tell(merge.take(true))
+  return new EventBuilder().tell(merge.take(true))
 }
 
 function sinceClear(events: readonly ClusterEvent[]): ClusterEvent[] {

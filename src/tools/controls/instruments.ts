@@ -122,7 +122,9 @@ export class Instruments {
   readonly #defaults: WaitDefaults
   readonly #encodings = new Encodings()
   readonly #notes = new TestNotes()
-  readonly #traffic = new ConsumerTraffic()
+  readonly #fetchPositions = () =>
+    this.#view.nodes().flatMap(({ broker }) => [...(broker?.witness.fetchPositions() ?? [])])
+  readonly #traffic = new ConsumerTraffic(this.#fetchPositions)
   readonly #earlyAcks = new EarlyAcks()
   readonly #shift = new ClockShift()
   readonly #times = new Map<NodeTime, readonly AdjustableTime[]>()
@@ -150,7 +152,7 @@ export class Instruments {
     })
     this.#view = new ClusterView(nodes, waits, options.faultyNodes, options.formats)
     this.#view.warn = logger.warn
-    this.#positions = new Positions(system.clock)
+    this.#positions = new Positions(system.clock, this.#fetchPositions)
     this.#comingWrites = new ComingWrites(system.clock, (topicId) =>
       this.#view.hasBroker ? this.#view.image.topics.byId.get(topicId)?.name : undefined,
     )
@@ -223,7 +225,6 @@ export class Instruments {
     const groupTime = new AdjustableTime(system, this.#shift, 'sessions')
     for (const known of this.#times.keys()) if (known.alive === false) this.#times.delete(known)
     this.#times.set(system, [time, groupTime])
-    if (this.#positions.forgetFetches()) for (const { broker } of this.#view.nodes()) broker?.witness.retell()
     const context: Controlled = {
       controls: this.controls,
       waitTimeoutMs: this.#options.waitTimeoutMs,

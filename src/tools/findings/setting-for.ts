@@ -16,7 +16,7 @@ export const settingFor = (survey: Survey, clientId: string | undefined, fault: 
  * Returns undefined if its library has no such limit.
  */
 export function handlerLimitOf(survey: Survey, groupId: string): string | undefined {
-  const member = survey.chronicle.groups.get(groupId)?.departures.at(-1) ?? survey.groups.get(groupId)?.members[0]
+  const member = survey.consumers.groups.get(groupId)?.departures.at(-1) ?? survey.groups.get(groupId)?.members[0]
   const clientId = member?.clientId
   return limitsHandler(libraryOf(survey, clientId)) ? settingFor(survey, clientId, 'handlerLimit') : undefined
 }

@@ -81,7 +81,7 @@ export interface ReaderPosition {
 /** Returns undefined if the position of the group's latest connection is unknown. */
 export function readerOf(survey: Survey, place: GroupOffset): ReaderPosition | undefined {
   const { nodeId } = survey.partitionHistory.get(partitionKey(place)) ?? {}
-  const readings = survey.chronicle.readingsOf(place).filter(({ began }) => began.nodeId === nodeId)
+  const readings = survey.consumers.readingsOf(place).filter(({ began }) => began.nodeId === nodeId)
   if (readings.length === 0 || survey.positionOf(readings.at(-1)!) === undefined) return undefined
   const starts = readings.map(({ began }) => began.offset)
   const [from, lowestFrom] = [Math.max(...starts), Math.min(...starts)]
@@ -101,8 +101,8 @@ export const isBeginning = ({ spans }: Survey, stall: Stall, reader: ReaderPosit
   offset === spans.get(partitionKey(stall))?.start || (offset === reader.from && reader.beganAtEnd)
 
 /** Returns whether a handler has finished during a stall, but could not commit. Its record must not be skipped. */
-export const isCommittingLate = ({ chronicle, nowMs }: Survey, { groupId, forMs }: Stall): boolean =>
-  (chronicle.groups.get(groupId)?.lateCommit?.lastMs ?? 0) >= nowMs - forMs
+export const isCommittingLate = ({ consumers, nowMs }: Survey, { groupId, forMs }: Stall): boolean =>
+  (consumers.groups.get(groupId)?.lateCommit?.lastMs ?? 0) >= nowMs - forMs
 
 /**
  * Returns whether the group's commit moves in another partition. A consumer may drain one partition after the other, so

@@ -19,8 +19,8 @@ import { observationsOf, ofOtherRelease } from '../client/observations.ts'
 import { ISOLATION, type IsolationLevel, OFFSET_OF, tryOffsetsAt } from '../client/offsets.ts'
 import { type LedPartition, ledPartitions, partitionKey } from '../client/topic-partitions.ts'
 import { TopicReader } from '../client/topic-reader.ts'
-import { Chronicle, type Reading } from './chronicle.ts'
 import { type ClusterState, clusterState, type StateOptions } from './cluster-state.ts'
+import { ConsumerHistory, type Reading } from './consumer-history.ts'
 import { type CoordinatedGroups, type Group, type GroupOffset, groupsOf, offsetsOf, topicsOf } from './groups.ts'
 import { Unchecked } from './report.ts'
 import { count } from './words.ts'
@@ -44,7 +44,7 @@ export interface SurveyOptions extends Pick<StateOptions, 'canAsk'> {
   /** Gives the nodes more than the usual time to answer. */
   readonly timeoutMs?: number | undefined
   /** That of an earlier look with the same client, so that only the new events are read. */
-  readonly chronicle?: Chronicle
+  readonly consumers?: ConsumerHistory
   /** Leaves out the applications: their clients, groups and offsets, and the settings of their topics. */
   readonly onlyCluster?: boolean
 }
@@ -58,7 +58,7 @@ export class Survey {
   /** The state of the cluster's nodes, and any problems found with them. */
   readonly state: ClusterState
   /** What the brokers' journals tell of groups and their readers. */
-  readonly chronicle: Chronicle
+  readonly consumers: ConsumerHistory
   /** Whether a broker has odradek.findings.repeats.enable. */
   judgesRepeats = false
   readonly unchecked = new Unchecked()
@@ -100,17 +100,17 @@ export class Survey {
   #subscriptions: Map<string, { readonly group: Group }[]> | undefined
   #offsets: Promise<GroupOffset[]> | undefined
 
-  private constructor(client: Client, state: ClusterState, chronicle: Chronicle) {
-    this.chronicle = chronicle
+  private constructor(client: Client, state: ClusterState, consumers: ConsumerHistory) {
+    this.consumers = consumers
     this.client = client
     this.state = state
   }
 
   /** Takes a snapshot of a cluster's state by querying all its brokers. Throws only if the bootstrap server fails. */
   static async take(client: Client, options: SurveyOptions = {}): Promise<Survey> {
-    const { canAsk, onlyCluster = false, timeoutMs = 0, chronicle = new Chronicle(client) } = options
+    const { canAsk, onlyCluster = false, timeoutMs = 0, consumers = new ConsumerHistory(client) } = options
     const state = await clusterState(client, { withinMs: Math.max(NODES_WITHIN_MS, timeoutMs), canAsk })
-    const survey = new Survey(client, state, chronicle)
+    const survey = new Survey(client, state, consumers)
     survey.unchecked.include(state)
     const topics = await client.topics(null)
     survey.topics = new Map(topics.map((topic) => [topic.name, topic]))
@@ -125,7 +125,7 @@ export class Survey {
       ids.filter((id) => state.answering.includes(id)).map((id) => survey.#ask(id, partitions, onlyCluster)),
     )
     if (onlyCluster) return survey
-    for (const event of await chronicle.update(survey.#withJournal))
+    for (const event of await consumers.update(survey.#withJournal))
       if (event.kind === 'gap' && event.cause === 'unreachable')
         survey.unchecked.add(`The journal of broker ${event.nodeId}`, new ClientError(event.message!))
     return survey
@@ -150,7 +150,7 @@ export class Survey {
 
   /** Whether the journals know of every reader since the brokers started. */
   get hasAllReaders(): boolean {
-    return this.#withJournal.length === this.client.brokers.size && !this.chronicle.hasForgotten
+    return this.#withJournal.length === this.client.brokers.size && !this.consumers.hasForgotten
   }
 
   /**

@@ -4,7 +4,7 @@ import { ManualTime } from '../../../src/testing/manual-time.ts'
 
 t.test('a group whose leader has assigned nothing of an existing topic gets time to join again', async (t) => {
   const time = new ManualTime()
-  const positions = new Positions(time)
+  const positions = new Positions(time, () => [])
   positions.assigned({ clientId: 'c' } as never, { groupId: 'g', memberId: 'm' } as never)
   const look = (hasInput: boolean) =>
     positions.missingIn({ groupId: 'g', members: [{ memberId: 'm', partitions: [] }] }, [], hasInput)

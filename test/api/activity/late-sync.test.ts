@@ -28,7 +28,7 @@ t.test('expectStop after waitForGroup also covers a member without partitions th
 
 t.test('a member that never asks for its assignment holds a wait up only for a while', async (t) => {
   const time = new ManualTime()
-  const positions = new Positions(time)
+  const positions = new Positions(time, () => [])
   const [link, member] = [{ clientId: 'c' } as never, { groupId: 'g', memberId: 'm' }]
   const look = () => positions.missingIn({ groupId: 'g', members: [{ memberId: 'm', partitions: [] }] }, [])
   positions.assigned(link, member)

@@ -2,7 +2,7 @@ import t from 'tap'
 import { IN_PROCESS } from '../../../src/api/handler.ts'
 import { allOf, type Cursor } from '../../../src/api/witness/facts.ts'
 import { Fetches } from '../../../src/api/witness/fetches.ts'
-import type { Scene } from '../../../src/api/witness/reading.ts'
+import type { ReadingContext } from '../../../src/api/witness/reading.ts'
 import { Link } from '../../../src/clients/link.ts'
 
 const CONSUMER = { replicaId: -1, replicaState: { replicaId: -1 } }
@@ -15,26 +15,29 @@ function consumer(isLeader = true) {
     () => ({ partition }),
     () => true,
   )
-  const scene: Scene = {
+  const context: ReadingContext = {
     link: new Link({ ...IN_PROCESS, isOpen: true }, 1, 'app'),
     tell: allOf([{ fetching: (_, cursor) => cursors.push(cursor) }], () => undefined),
     topicOf: () => topic as never,
   }
   /** Asks for entries such as `0@5 1@0`, and returns those that the listeners are told. */
-  const fetch = (entries: string, sessionEpoch = -1) => {
+  const fetch = (entries: string, sessionEpoch = -1, forgotten: number[] = []) => {
     const known = cursors.length
     const partitions = entries
       .split(' ')
       .map((entry) => ({ partition: Number(entry[0]), fetchOffset: Number(entry[2]) }))
-    fetches.requested({ ...CONSUMER, sessionEpoch, topics: [{ topic: topic.name, partitions }] } as never, scene)
+    const topics = [{ topic: topic.name, partitions }]
+    const forgottenTopicsData = [{ topic: topic.name, partitions: forgotten }]
+    fetches.requested({ ...CONSUMER, sessionEpoch, topics, forgottenTopicsData } as never, context)
     return cursors
       .slice(known)
       .map(({ index, offset }) => `${index}@${offset}`)
       .join(' ')
   }
   const answer = (...partitions: object[]) =>
-    fetches.readings[0]![1](CONSUMER as never, { responses: [{ topic: topic.name, partitions }] } as never, scene, 0)
-  return { topic, cursors, fetches, fetch, answer }
+    fetches.readings[0]![1](CONSUMER as never, { responses: [{ topic: topic.name, partitions }] } as never, context, 0)
+  const positions = () => Array.from(fetches.positions(), ({ key, offset }) => `${key}@${offset}`).join(' ')
+  return { topic, cursors, fetches, fetch, answer, positions }
 }
 
 t.test('listeners hear only of the partitions of a Fetch that have something new', async (t) => {
@@ -68,4 +71,28 @@ t.test('a partition is asked for until a full Fetch omits it', async (t) => {
     fetch(entries, epoch)
     t.equal(cursors[0]!.isAsked, isAsked)
   }
+})
+
+t.test('a partition has no position after an error, or once it is left out, until a Fetch names it', async (t) => {
+  const { fetch, answer, positions } = consumer()
+  fetch('0@4 1@5 2@6', 0)
+  answer({ partitionIndex: 1, errorCode: 1 })
+  t.equal(positions(), 'orders-0@4 orders-2@6')
+  fetch('0@7', 1, [2])
+  t.equal(positions(), 'orders-0@7')
+  fetch('1@0 2@6', 2, [2])
+  t.equal(positions(), 'orders-0@7 orders-1@0 orders-2@6')
+  fetch('1@0')
+  t.equal(positions(), 'orders-1@0')
+})
+
+t.test('a session that knows topics by name keeps its positions when the topic is created again', async (t) => {
+  const { fetches, fetch, positions } = consumer()
+  fetch('0@0 1@0 2@0', 0)
+  fetches.forgetTopic('orders')
+  fetch('1@3', 1, [2])
+  t.equal(positions(), 'orders-0@0 orders-1@3')
+  fetch('2@0')
+  fetches.forgetTopic('orders')
+  t.equal(positions(), '')
 })

@@ -1,7 +1,7 @@
 // Real consumers note what their handlers get, and `trace` must agree wherever it states no doubt. A seed chooses the
 // steps, but not the timing.
 import { DOCTOR_CLIENT_ID } from '../../../src/clients/identity.ts'
-import type { GroupState } from '../../../src/journal/story.ts'
+import type { GroupState } from '../../../src/journal/record-history.ts'
 import { type TracedRecord, trace } from '../../../src/tools/console/trace/trace.ts'
 import { eventually, until } from '../../until.ts'
 import { asClient, NOISE } from '../flood.ts'

@@ -75,7 +75,11 @@ t.test('a stored dynamic value that contradicts the file lets the node start', a
   const first = await startBroker({ dataDir, logLevel: 'error' })
   await configs(first, 'alter broker 1 --add-config log.cleaner.min.compaction.lag.ms=20')
   await first.stop()
-  await using second = await startBroker({ dataDir, logLevel: 'error', config: { 'log.cleaner.max.compaction.lag.ms': 10 } })
+  await using second = await startBroker({
+    dataDir,
+    logLevel: 'error',
+    config: { 'log.cleaner.max.compaction.lag.ms': 10 },
+  })
   t.match(await configs(second, 'describe broker 1'), /log.cleaner.min.compaction.lag.ms\W+20/)
 })
 

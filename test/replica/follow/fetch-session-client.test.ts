@@ -3,7 +3,7 @@ import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { FetchSessionCache } from '../../../src/replica/fetch-session/fetch-session.ts'
 import { type AskedPartition, FetchSessionClient } from '../../../src/replica/follow/fetch-session-client.ts'
-import { partitionKey } from '../../../src/replica/partition.ts'
+import { topicIdPartitionKey } from '../../../src/replica/partition.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 
@@ -18,7 +18,7 @@ const asked = (index: number, fetchOffset = 0, topicId = 'BBBBBBBBBBBBBBBBBBBBBA
   rank: index,
 })
 
-const wanted = (...partitions: AskedPartition[]) => new Map(partitions.map((each) => [partitionKey(each), each]))
+const wanted = (...partitions: AskedPartition[]) => new Map(partitions.map((each) => [topicIdPartitionKey(each), each]))
 
 const lastWanted = new WeakMap<FetchSessionClient, Iterable<string>>()
 
@@ -48,7 +48,7 @@ t.test(
     client.accept({ errorCode: 0, sessionId: 77 })
     const third = requestFor(client, wanted(asked(0), asked(1, 5), asked(3)))
     t.match(third, { sessionId: 77, sessionEpoch: 2, topics: [], forgottenTopicsData: [] })
-    t.equal(client.asked(partitionKey(asked(1)))?.fetchOffset, 5, 'the last requested offset is kept')
+    t.equal(client.asked(topicIdPartitionKey(asked(1)))?.fetchOffset, 5, 'the last requested offset is kept')
     t.end()
   },
 )

@@ -255,24 +255,27 @@ t.test('a follower that catches up while it is removed from the ISR is considere
   t.strictSame([await isRead(), await isRead()], [true, true])
 })
 
-t.test('a follower that has stepped back costs nothing while the ISR can spare it, and is considered again afterwards', async (t) => {
-  const w = await World.start()
-  register(w, EPOCH_OF_2)
-  w.createTopic('t', { replicas: [1, 2, 3], isr: [1, 3] })
-  const client = new SessionClient(w)
-  client.fields = FOLLOWER
-  const isRead = async () => (await lookedUp(w, () => client.fetch())).length > 0
-  w.replicas.setSteppedBack(2)
-  await client.fetch([{ ...AT_END, fetchOffset: 0 }])
-  await client.fetch()
-  t.notOk(await isRead())
-  w.replicas.setSteppedBack(undefined)
-  t.strictSame([await isRead(), await isRead()], [true, true])
-  w.replicas.setSteppedBack(2)
-  t.strictSame([await isRead(), await isRead()], [true, false])
-  w.change('t', 0, { isr: [1] })
-  t.strictSame([await isRead(), await isRead()], [true, true], 'the ISR needs it')
-})
+t.test(
+  'a follower that has stepped back costs nothing while the ISR can spare it, and is considered again afterwards',
+  async (t) => {
+    const w = await World.start()
+    register(w, EPOCH_OF_2)
+    w.createTopic('t', { replicas: [1, 2, 3], isr: [1, 3] })
+    const client = new SessionClient(w)
+    client.fields = FOLLOWER
+    const isRead = async () => (await lookedUp(w, () => client.fetch())).length > 0
+    w.replicas.setSteppedBack(2)
+    await client.fetch([{ ...AT_END, fetchOffset: 0 }])
+    await client.fetch()
+    t.notOk(await isRead())
+    w.replicas.setSteppedBack(undefined)
+    t.strictSame([await isRead(), await isRead()], [true, true])
+    w.replicas.setSteppedBack(2)
+    t.strictSame([await isRead(), await isRead()], [true, false])
+    w.change('t', 0, { isr: [1] })
+    t.strictSame([await isRead(), await isRead()], [true, true], 'the ISR needs it')
+  },
+)
 
 t.test('of two waiting fetches of a session, the later one gets the records', async (t) => {
   const { w, client } = await quietSession({ fields: FOLLOWER })

@@ -2,7 +2,7 @@
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
 import type { Loss } from '../../../tools/client/batch-sender.ts'
 import type { Client } from '../../../tools/client/client.ts'
-import { type Account, type ProducerOptions, RecordProducer } from '../../../tools/client/record-producer.ts'
+import { type ProducerOptions, type RecordOutcomes, RecordProducer } from '../../../tools/client/record-producer.ts'
 import { CommandError } from '../common/command-error.ts'
 import { warn } from '../common/progress.ts'
 import { stopSignal } from '../common/stop-signal.ts'
@@ -40,23 +40,23 @@ export async function runProducer(client: Client, options: RunOptions): Promise<
   }
   const producer = new RecordProducer(client, { ...options, onLoss, onFailure: () => input.abort() })
   await options.prepare?.(producer)
-  const stop = stopSignal(() => warn(`Ended by a second signal.\n${names.report(producer.account)}`))
+  const stop = stopSignal(() => warn(`Ended by a second signal.\n${names.report(producer.outcomes)}`))
   void stop.received.then(() => input.abort(INTERRUPTED))
   try {
     await options.feed(producer, input.signal)
     await producer.flush()
     if (producer.lost > 0) throw new CommandError(`Records that are not confirmed: ${producer.lost}.`)
-    const { account } = producer
-    if (stop.signal !== undefined && account.stored > 0 && !process.stdin.isTTY)
-      warn(`Ended by ${stop.signal}. ${names.stored(account)}`)
-    return account.stored
+    const { outcomes } = producer
+    if (stop.signal !== undefined && outcomes.stored > 0 && !process.stdin.isTTY)
+      warn(`Ended by ${stop.signal}. ${names.stored(outcomes)}`)
+    return outcomes.stored
   } catch (error) {
     if (!(error instanceof ExpectedError)) throw error
     const messages = new Set([messageOf(error)])
     await (options.sendsBeforeError ? producer.flush() : producer.abandon()).catch((later: Error) =>
       messages.add(messageOf(later)),
     )
-    const failure = new CommandError([...messages, names.report(producer.account)].join('\n'), { cause: error })
+    const failure = new CommandError([...messages, names.report(producer.outcomes)].join('\n'), { cause: error })
     // The signal ends the process before the error could be printed.
     if (stop.signal !== undefined) warn(failure.message)
     throw failure
@@ -89,16 +89,16 @@ class Names {
     return `${this.#files ? 'file' : 'line'}${isOne ? '' : 's'} ${texts.join(', ')}`
   }
 
-  stored({ last, missing, unknown, isComplete }: Account): string {
+  stored({ last, missing, unknown, isComplete }: RecordOutcomes): string {
     const gaps = [...missing, ...unknown].filter((number) => number < last).sort((one, other) => one - other)
     const except = gaps.length > 0 ? `, except ${this.of(gaps)}${isComplete ? '' : ', and others named above'}` : ''
     return `Stored: ${this.#ofRuns([[1, last]])}${except}.`
   }
 
-  report(account: Account): string {
-    const { stored, unknown } = account
+  report(outcomes: RecordOutcomes): string {
+    const { stored, unknown } = outcomes
     const lines = [`Records acknowledged before this error: ${stored}.`]
-    if (stored > 0) lines.push(this.stored(account))
+    if (stored > 0) lines.push(this.stored(outcomes))
     if (unknown.length > 0) lines.push(`Perhaps stored: ${this.of(unknown)}.`)
     return lines.join('\n')
   }

@@ -3,7 +3,7 @@ import { printable } from '../../../base/words.ts'
 import { fits } from '../../../journal/events.ts'
 import { TRAFFIC_KINDS } from '../../../journal/traffic.ts'
 import type { Client } from '../../../tools/client/client.ts'
-import { Chronicle } from '../../../tools/findings/chronicle.ts'
+import { ConsumerHistory } from '../../../tools/findings/consumer-history.ts'
 import { examine } from '../../../tools/findings/examine.ts'
 import { listen, type Stage } from './attend.ts'
 import { EventLines, isStart } from './event-lines.ts'
@@ -29,7 +29,7 @@ export class Narrator {
   readonly #stage: Stage
   readonly #events: EventLines
   readonly #paces = { read: new CpuPace(), examine: new CpuPace(), urgent: new CpuPace(URGENT.share) }
-  #source: { readonly client: Client; readonly chronicle: Chronicle } | undefined
+  #source: { readonly client: Client; readonly consumers: ConsumerHistory } | undefined
   #hasNews = true
   #newsMs = performance.now()
   #trafficMs = this.#newsMs
@@ -67,11 +67,11 @@ export class Narrator {
       this.#examinedMs = performance.now()
       this.#urgentLeft = Math.max(0, this.#urgentLeft - 1)
     }
-    const { client, chronicle } = this.#connect()
-    await this.#paces.read.run(() => client.topics([]).then(() => chronicle.update()))
+    const { client, consumers } = this.#connect()
+    await this.#paces.read.run(() => client.topics([]).then(() => consumers.update()))
     for (const line of this.#events.take()) logger.info(printable(line))
     if (!isDue) return
-    const report = await pace.run(() => examine(client, { chronicle, omitsLogged: true }))
+    const report = await pace.run(() => examine(client, { consumers, omitsLogged: true }))
     const lines = end.hasBegun ? [] : this.findings.take(report, performance.now())
     // A start comes before the finding that it has caused.
     if (lines.length > 0) for (const line of this.#events.take(true)) logger.info(printable(line))
@@ -81,7 +81,7 @@ export class Narrator {
   #connect() {
     if (this.#source !== undefined) return this.#source
     const client = clientOf(this.#stage)
-    const chronicle = new Chronicle(client, (events) => {
+    const consumers = new ConsumerHistory(client, (events) => {
       for (const event of events) {
         this.#events.add(event)
         if (event.kind === 'began' && (event.skipped ?? event.abandoned) && isStart(event))
@@ -89,7 +89,7 @@ export class Narrator {
         if (this.#stage.hasOthers && fits(event, {})) this.#noted(event.kind)
       }
     })
-    this.#source = { client, chronicle }
+    this.#source = { client, consumers }
     return this.#source
   }
 

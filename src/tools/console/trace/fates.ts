@@ -1,6 +1,6 @@
 import type { ClusterEvent } from '../../../journal/events.ts'
-import { type Coverage, type Fate, Ledger } from '../../../journal/state.ts'
-import type { PlacedRecord } from '../../../journal/story.ts'
+import type { PlacedRecord } from '../../../journal/record-history.ts'
+import { type Coverage, type Fate, RecordTracer } from '../../../journal/record-tracer.ts'
 import { textOf } from '../../../journal/text.ts'
 import type { Client } from '../../client/client.ts'
 import { JournalReader, journalHolders } from '../../client/journal.ts'
@@ -39,8 +39,8 @@ export async function fatesOf(client: Client, records: readonly PlacedRecord[]):
   const events = await reader.read(true, journalHolders(client, topics))
   const gaps = events.filter((event) => event.kind === 'gap')
   const coverage = coverageOf(gaps, reader.sinceMs)
-  const ledger = new Ledger(events, groups, coverage)
-  const found = records.map((record) => ledger.fateOf(record))
+  const tracer = new RecordTracer(events, groups, coverage)
+  const found = records.map((record) => tracer.fateOf(record))
   const lacksCommits = (groupId: string) => unchecked.length > 0 || silent.includes(groupId)
   const fates = found.map(({ isWhole, ...fate }) => ({
     ...fate,

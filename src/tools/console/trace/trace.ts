@@ -1,6 +1,6 @@
 // Finds the records with one key, header, text or field in all topics, for `odradek trace` and the console.
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
-import type { Fate } from '../../../journal/state.ts'
+import type { Fate } from '../../../journal/record-tracer.ts'
 import type { Client } from '../../client/client.ts'
 import { isInternal } from '../../client/internal-topics.ts'
 import { OFFSET_OF } from '../../client/offsets.ts'

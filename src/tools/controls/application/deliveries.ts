@@ -1,7 +1,7 @@
 // Asks the journals what a group was sent. It is loaded at the first use.
 import type { Offsets } from '../../../../protocol/offsets.ts'
 import { type ClusterEvent, groupIdsOf } from '../../../journal/events.ts'
-import { accountOf } from '../events.ts'
+import { clusterEventsOf } from '../events.ts'
 import type { Journals } from '../journals.ts'
 
 export interface Delivery extends Offsets {
@@ -18,7 +18,7 @@ export interface Deliveries {
 }
 
 export function deliveriesOf(journals: Journals, groupId: string, topic: string): Deliveries {
-  const events = accountOf(journals.read())
+  const events = clusterEventsOf(journals.read())
   const since = (isMark: (event: ClusterEvent) => boolean) => events.slice(events.findLastIndex(isMark) + 1)
   const received: Delivery[][] = []
   const starts: number[] = []
@@ -48,13 +48,13 @@ export function deliveriesOf(journals: Journals, groupId: string, topic: string)
 
 /** Returns the last records that were sent to a reader that may be of the group. */
 export const lastDeliveryOf = (journals: Journals, groupId: string): ClusterEvent<'received'> | undefined =>
-  accountOf(journals.read()).findLast(
+  clusterEventsOf(journals.read()).findLast(
     (event): event is ClusterEvent<'received'> => event.kind === 'received' && event.groupIds.includes(groupId),
   )
 
 /** Whether the last that has happened to the members of a group is a removal by the coordinator. */
 export function wasExpelled(journals: Journals, groupId: string): boolean {
-  const last = accountOf(journals.read()).findLast(
+  const last = clusterEventsOf(journals.read()).findLast(
     (event) => (event.kind === 'departed' || event.kind === 'assigned') && event.groupId === groupId,
   )
   return last?.kind === 'departed' && last.how === 'expelled'
@@ -62,6 +62,6 @@ export function wasExpelled(journals: Journals, groupId: string): boolean {
 
 /** Whether any client has begun to read a topic, with or without a group. */
 export const wasFetched = (journals: Journals, topic: string): boolean =>
-  accountOf(journals.read()).some(
+  clusterEventsOf(journals.read()).some(
     (event) => (event.kind === 'began' || event.kind === 'received') && event.topic === topic,
   )

@@ -1,4 +1,5 @@
 import { GROUP_METADATA_TOPIC } from '../../../api/internal-topics.ts'
+import { shortened } from '../../../base/bounded.ts'
 import { pause } from '../../../base/time.ts'
 import type { GroupInfo } from '../../client/group-types.ts'
 import { findGroup } from '../../local-cluster/groups.ts'
@@ -52,14 +53,9 @@ export class NodeLoss {
     const { view, known, traffic } = this.#run.sources
     const groups = await Promise.all([...new Set(groupIds)].map(async (id) => [id, await findGroup(view, id)] as const))
     // A Fetch names no group, and services often share a client id. So each connection counts for one member.
-    const claims = new Map<string, number>()
-    const connections = view.brokers.flatMap(({ server }) => [...server.connections])
-    const isFetched = (partition: string, clientId: string): boolean => {
-      const key = `${partition} ${clientId}`
-      claims.set(key, (claims.get(key) ?? 0) + 1)
-      const own = connections.filter((one) => (one.clientId ?? '') === clientId)
-      return own.filter((one) => traffic.hasFetchAfter(moment, one, partition)).length >= claims.get(key)!
-    }
+    const unmatched = Map.groupBy(traffic.fetchedAfter(moment), ({ link, key }) => `${key} ${link.clientId}`)
+    const isFetched = (partition: string, clientId: string): boolean =>
+      unmatched.get(`${partition} ${shortened(clientId)}`)?.pop() !== undefined
     const whyLate = (group: GroupInfo): string | undefined => {
       if (known.goneSince(group.groupId, group) !== undefined) return known.isExcused(group.groupId) ? undefined : GONE
       for (const { memberId, clientId, partitions } of group.members) {

@@ -2,7 +2,7 @@ import { RECENT_MS } from '../../../../protocol/observations.ts'
 import type { Offsets } from '../../../../protocol/offsets.ts'
 import type { DecodedRecord } from '../../../../protocol/records/record.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
-import type { Reading } from '../chronicle.ts'
+import type { Reading } from '../consumer-history.ts'
 import type { Finding } from '../finding.ts'
 import { settingFor } from '../setting-for.ts'
 import type { Span, Survey } from '../survey.ts'
@@ -25,7 +25,7 @@ interface Abandoned extends Offsets {
  */
 export async function abandonedRecords(survey: Survey): Promise<{ findings: Finding[]; undecided: Finding[] }> {
   const result = { findings: [] as Finding[], undecided: [] as Finding[] }
-  const all = [...survey.chronicle.readings].flatMap(([key, readings]) => {
+  const all = [...survey.consumers.readings].flatMap(([key, readings]) => {
     const span = survey.spans.get(key)
     const groupIds = new Set(readings.flatMap(({ began, groupIds }) => (began.abandoned ? groupIds : [])))
     return span ? [...groupIds].flatMap((groupId) => abandonedIn(survey, span, groupId)) : []
@@ -45,7 +45,7 @@ export async function abandonedRecords(survey: Survey): Promise<{ findings: Find
 
 function abandonedIn(survey: Survey, span: Span, groupId: string): Abandoned[] {
   const readings: readonly Reading[] = survey.groups.has(groupId)
-    ? survey.chronicle.readingsOf({ ...span, groupId }).filter(({ isPresumed }) => !isPresumed)
+    ? survey.consumers.readingsOf({ ...span, groupId }).filter(({ isPresumed }) => !isPresumed)
     : []
   const found: Abandoned[] = []
   // A later start that goes back gets the records after all.

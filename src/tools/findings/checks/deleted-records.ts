@@ -56,7 +56,7 @@ export async function deletedRecords(survey: Survey): Promise<Finding[]> {
 const passedGaps = (survey: Survey): Gap[] =>
   [...survey.partitionHistory.values()].flatMap(({ topic, partition, nodeId, gaps = [] }) =>
     gaps.flatMap(({ clientId, connection, from, to }) => {
-      const reading = survey.chronicle.readings
+      const reading = survey.consumers.readings
         .get(partitionKey({ topic, partition }))
         ?.findLast(({ began }) => began.nodeId === nodeId && began.connection === connection)
       const known = reading?.groupIds ?? []

@@ -4,7 +4,7 @@ import type { DecodedRecord } from '../../../../protocol/records/record.ts'
 import { fetchPartitions } from '../../client/fetch.ts'
 import { ISOLATION } from '../../client/offsets.ts'
 import { leaderOf, partitionKey } from '../../client/topic-partitions.ts'
-import type { Departure, Uncommitted } from '../chronicle.ts'
+import type { Departure, Uncommitted } from '../consumer-history.ts'
 import type { Finding } from '../finding.ts'
 import type { GroupOffset } from '../groups.ts'
 import { adviceOnDropouts, handlerLimitOf, libraryOf } from '../setting-for.ts'
@@ -74,8 +74,8 @@ function commitsTooFew({ isCommitted, failures }: Attempts): boolean {
 }
 
 /** Returns the failures of the members that have joined since the group last moved a commit, in any partition. */
-function futileOf({ chronicle }: Survey, { groupId, failures }: Attempts): Failure[] {
-  const { lastMove = 0 } = chronicle.groups.get(groupId)!
+function futileOf({ consumers }: Survey, { groupId, failures }: Attempts): Failure[] {
+  const { lastMove = 0 } = consumers.groups.get(groupId)!
   return failures.filter(({ firstMove }) => firstMove >= lastMove)
 }
 
@@ -83,21 +83,21 @@ function isLoop(survey: Survey, one: Attempts): boolean {
   const { failures, record } = one
   if (failures.length > FAILURES) return true
   if (futileOf(survey, one).length < FAILURES) return false
-  return survey.chronicle
+  return survey.consumers
     .readingsOf(one)
     .some(({ began, firstReceivedMs = 0 }) => began.offset <= record.offset && firstReceivedMs > failures.at(-1)!.atMs)
 }
 
 /** Returns whether one of the last members has tried to commit after it had gone. */
-const isSlow = ({ chronicle }: Survey, { groupId, failures }: Attempts): boolean =>
-  (chronicle.groups.get(groupId)!.lateCommit?.lastMs ?? 0) >= failures.at(-FAILURES)!.atMs
+const isSlow = ({ consumers }: Survey, { groupId, failures }: Attempts): boolean =>
+  (consumers.groups.get(groupId)!.lateCommit?.lastMs ?? 0) >= failures.at(-FAILURES)!.atMs
 
 /** A group without a commit may need none, so it must also have stopped at the record. */
 const isCertain = (survey: Survey, one: Attempts): boolean =>
   (one.isCommitted || one.hasStopped) && (isAtStandstill(survey, one) || isOvertaken(survey, one))
 
-const exitsAmong = ({ chronicle }: Survey, failures: readonly Failure[]): number =>
-  failures.filter((gone) => gone.how === 'left' && chronicle.hasEnded(gone)).length
+const exitsAmong = ({ consumers }: Survey, failures: readonly Failure[]): number =>
+  failures.filter((gone) => gone.how === 'left' && consumers.hasEnded(gone)).length
 
 const isAtStandstill = (survey: Survey, one: Attempts): boolean => exitsAmong(survey, futileOf(survey, one)) >= FAILURES
 
@@ -114,7 +114,7 @@ const isRunning = ({ groups, nowMs }: Survey, { groupId, failures }: Attempts): 
 function isDead(survey: Survey, one: Attempts): boolean {
   const { groupId, failures, isCommitted, hasStopped, codecs } = one
   const last = failures.at(-1)!
-  const hasEnded = last.memberId === survey.chronicle.groups.get(groupId)!.departures.at(-1)!.memberId
+  const hasEnded = last.memberId === survey.consumers.groups.get(groupId)!.departures.at(-1)!.memberId
   const isEmpty = survey.groups.get(groupId)?.members.length === 0
   // kafkajs asks for more only when it has handled what it got.
   const hasHandled = !isCommitted && !hasStopped && libraryOf(survey, last.clientId) === 'kafkajs'
@@ -122,8 +122,8 @@ function isDead(survey: Survey, one: Attempts): boolean {
 }
 
 /** A backlog that is larger than a fetch also ends beyond what the member had received. */
-const isLagGrowing = ({ chronicle }: Survey, { span, failures }: Attempts): boolean =>
-  span.stable > failures.at(-1)!.end && chronicle.isWrittenSince(span, failures.at(-1)!.atMs)
+const isLagGrowing = ({ consumers }: Survey, { span, failures }: Attempts): boolean =>
+  span.stable > failures.at(-1)!.end && consumers.isWrittenSince(span, failures.at(-1)!.atMs)
 
 async function attemptsOf(survey: Survey): Promise<Attempts[]> {
   const all: Attempts[] = []
@@ -143,10 +143,10 @@ async function attemptsOf(survey: Survey): Promise<Attempts[]> {
 
 /** A broker can hold far more commits than departures, so other groups are left out before anything is copied. */
 async function suspectsOf(survey: Survey): Promise<Suspect[]> {
-  const { chronicle, groups, spans, nowMs } = survey
+  const { consumers, groups, spans, nowMs } = survey
   const places = new Map<string, GroupOffset>()
   const keyOf = (one: Omit<GroupOffset, 'offset'>) => `${partitionKey(one)} ${one.groupId}`
-  for (const [groupId, { departures }] of chronicle.groups) {
+  for (const [groupId, { departures }] of consumers.groups) {
     const recent = departures.filter(({ atMs }) => groups.has(groupId) && nowMs - atMs <= RECENT_MS)
     for (const { topic, partition, start } of recent.flatMap(({ uncommitted }) => [...uncommitted.values()]))
       places.set(keyOf({ groupId, topic, partition }), { groupId, topic, partition, offset: start })
@@ -170,8 +170,8 @@ async function suspectsOf(survey: Survey): Promise<Suspect[]> {
  * Returns the departures of members that had received an offset, oldest first. Clients fetch far ahead of their
  * handlers, so those at an earlier commit do not count, nor those before a member that has worked on a backlog.
  */
-function failuresAt({ chronicle }: Survey, place: GroupOffset, offset: number): Failure[] {
-  const { departures } = chronicle.groups.get(place.groupId)!
+function failuresAt({ consumers }: Survey, place: GroupOffset, offset: number): Failure[] {
+  const { departures } = consumers.groups.get(place.groupId)!
   const lastBusy = departures.findLastIndex(({ wasBusy }) => wasBusy)
   const all = departures.flatMap((departure, at) => {
     const range = departure.uncommitted.get(partitionKey(place))
@@ -231,7 +231,7 @@ function findingOfLoop(survey: Survey, one: Attempts): Finding {
 
 function findingOfSlowness(survey: Survey, one: Attempts): Finding {
   const { groupId } = one
-  const { clientId, error } = survey.chronicle.groups.get(groupId)!.lateCommit!
+  const { clientId, error } = survey.consumers.groups.get(groupId)!.lateCommit!
   return {
     kind: 'group-rebalancing',
     severity: 'error',

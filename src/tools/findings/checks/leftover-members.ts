@@ -1,6 +1,6 @@
 import { RECENT_MS } from '../../../../protocol/observations.ts'
 import { clientKey } from '../../../clients/identity.ts'
-import type { Member } from '../chronicle.ts'
+import type { Member } from '../consumer-history.ts'
 import type { Finding } from '../finding.ts'
 import type { Group } from '../groups.ts'
 import type { Survey } from '../survey.ts'
@@ -15,12 +15,12 @@ export const LEFTOVER_ADVICE =
  * Describes the members of a group that have one client id and host, and joined one after another while none left.
  * Returns undefined if there are none. Consumers that connect together belong to one start.
  */
-export function leftoversOf({ chronicle, judgesRepeats, nowMs }: Survey, group: Group): string | undefined {
-  const story = chronicle.groups.get(group.groupId)
-  if (!judgesRepeats || story === undefined || !group.isPlain || !group.isStable) return undefined
-  const sinceMs = story.departures.at(-1)?.atMs ?? 0
+export function leftoversOf({ consumers, judgesRepeats, nowMs }: Survey, group: Group): string | undefined {
+  const membership = consumers.groups.get(group.groupId)
+  if (!judgesRepeats || membership === undefined || !group.isPlain || !group.isStable) return undefined
+  const sinceMs = membership.departures.at(-1)?.atMs ?? 0
   const current = new Set(group.members.map(({ memberId }) => memberId))
-  const joined = [...story.members.values()].filter(
+  const joined = [...membership.members.values()].filter(
     (one) => current.has(one.memberId) && (one.joinedMs ?? -1) >= sinceMs,
   )
   const isSeries = (same: readonly Member[]) =>

@@ -2,7 +2,7 @@ import { RECENT_MS } from '../../../../protocol/observations.ts'
 import type { Offsets } from '../../../../protocol/offsets.ts'
 import { isLookingGroup } from '../../../clients/identity.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
-import type { Reading } from '../chronicle.ts'
+import type { Reading } from '../consumer-history.ts'
 import { Coverage } from '../coverage.ts'
 import type { Finding } from '../finding.ts'
 import type { GroupOffset } from '../groups.ts'
@@ -43,7 +43,7 @@ interface Missed {
 
 /** Finds groups that began at the end of a topic for lack of a commit, and so skipped recent records. */
 export async function missedRecords(survey: Survey): Promise<Finding[]> {
-  const byPartition = [...survey.chronicle.readings].flatMap(([key, readings]) => {
+  const byPartition = [...survey.consumers.readings].flatMap(([key, readings]) => {
     const span = survey.spans.get(key)
     const skips = span ? skipsIn(survey, span, readings) : []
     return span && skips.length > 0 ? { span, readings, skips } : []
@@ -74,7 +74,7 @@ function hasOlderGroup(span: Span, readings: readonly Reading[], commits: readon
 }
 
 /** @param all the readings of the partition. There may be thousands, so none of them may cause a pass over the others. */
-function skipsIn({ chronicle, groups, nowMs }: Survey, span: Span, all: readonly Reading[]): Skip[] {
+function skipsIn({ consumers, groups, nowMs }: Survey, span: Span, all: readonly Reading[]): Skip[] {
   // A presumed reader may have read the records for its group, but its start is not held against the group.
   const proven = all.filter(({ isPresumed }) => !isPresumed)
   const atEnd = proven.filter(
@@ -84,7 +84,7 @@ function skipsIn({ chronicle, groups, nowMs }: Survey, span: Span, all: readonly
   const coverages = new Map<readonly Reading[], Coverage>()
   const rangeOf = ({ began, position }: Reading): Offsets => ({
     start: began.offset,
-    end: began.atMs >= chronicle.readsSinceMs ? position : Number.POSITIVE_INFINITY,
+    end: began.atMs >= consumers.readsSinceMs ? position : Number.POSITIVE_INFINITY,
   })
   const readBy = (readings: readonly Reading[]) =>
     coverages.get(readings) ?? coverages.set(readings, new Coverage(readings.map(rangeOf))).get(readings)!
@@ -100,7 +100,7 @@ function skipsIn({ chronicle, groups, nowMs }: Survey, span: Span, all: readonly
     const { began, groupIds } = reading
     if (began.skipped === undefined || !groupIds.some((id) => groups.has(id))) return []
     const [start, end] = [Math.max(began.skipped.start, span.start), began.skipped.end]
-    const own = groupIds.length === 1 ? chronicle.readingsOf({ ...span, groupId: groupIds[0]! }) : [reading]
+    const own = groupIds.length === 1 ? consumers.readingsOf({ ...span, groupId: groupIds[0]! }) : [reading]
     const isAgain = groupIds.length === 1 && ofGroups.get(groupIds[0]!)![0] !== reading
     if (start >= end || readBy(isAgain ? own : all).overlaps({ start, end })) return []
     // If as many connections have begun there as there are groups in question, each of them has.

@@ -1,5 +1,5 @@
 import { partitionKey } from '../../client/topic-partitions.ts'
-import type { Reading } from '../chronicle.ts'
+import type { Reading } from '../consumer-history.ts'
 import type { Finding } from '../finding.ts'
 import { libraryOf } from '../setting-for.ts'
 import { isReading } from '../stalls.ts'
@@ -11,7 +11,7 @@ const MIN_REPEATS = 100
 
 /** Finds members that fetch one offset again and again, without ever leaving their group. */
 export async function repeatedFetches(survey: Survey): Promise<Finding[]> {
-  const loops = [...survey.chronicle.readings.values()].flatMap((readings) =>
+  const loops = [...survey.consumers.readings.values()].flatMap((readings) =>
     readings.filter((one) => isLoop(survey, one)),
   )
   const commits = loops.length === 0 ? [] : await survey.offsets()
@@ -30,7 +30,7 @@ function isLoop(survey: Survey, reading: Reading): boolean {
   const { began, repeats, groupIds } = reading
   if (repeats === undefined || repeats.count < MIN_REPEATS || groupIds.length !== 1) return false
   const place = { ...began, groupId: groupIds[0]! }
-  const isCurrent = survey.chronicle.readingsOf(place).at(-1) === reading && isReading(survey, place)
+  const isCurrent = survey.consumers.readingsOf(place).at(-1) === reading && isReading(survey, place)
   return isCurrent && survey.positionOf(reading)?.offset === repeats.offset
 }
 

@@ -70,7 +70,7 @@ async function writingToTwin(survey: Survey, named: ReadonlySet<string>): Promis
   if (filled.length === 0) return []
   const uses = [
     ...clients.flatMap(({ clientId, reads }) => (isLookingClient(clientId) ? [] : reads)),
-    ...Array.from(survey.chronicle.readings.values(), ([first]) => first!.began),
+    ...Array.from(survey.consumers.readings.values(), ([first]) => first!.began),
     ...(await survey.offsets()),
   ]
   const read = new Set(uses.map(({ topic }) => topic))

@@ -3,8 +3,8 @@ import type { OfPartition } from '../../protocol/journal.ts'
 import { clientKey, isDefaultClientId } from '../clients/identity.ts'
 import { type ClusterEvent, groupIdsOf, topicsOf } from './events.ts'
 import { connectionKey } from './readers.ts'
+import { type GroupState, isAbout, type OfRecords, type PlacedRecord, RecordHistory } from './record-history.ts'
 import { SharedIds } from './shared-ids.ts'
-import { type GroupState, isAbout, type OfRecords, type PlacedRecord, Story } from './story.ts'
 
 /** What its coordinator knows of a group. */
 export interface GroupStanding {
@@ -64,7 +64,7 @@ interface KnownMember {
   goneMs: number
 }
 
-export class Ledger {
+export class RecordTracer {
   readonly #coverage: Coverage
   readonly #topics = new Map<string, TopicHistory>()
   readonly #standings: ReadonlyMap<string, GroupStanding>
@@ -110,20 +110,20 @@ export class Ledger {
     const write = events.findLast((one): one is Write => one.kind === 'wrote' && isWriteOf(record, one))
     const writer = write ?? this.#producers.get(producerId ?? -1)
     const isTimed = write !== undefined && !write.isDuplicate
-    const story = new Story(record, isTimed ? write : undefined, {
+    const history = new RecordHistory(record, isTimed ? write : undefined, {
       hasLeft: (...args) => this.#hasLeft(...args),
       mayBeOf: (read, groupId) => this.#mayBeOf(read, groupId),
       doubtOf: (groupId, ofReaders) => this.#sharedIds.doubtOf(groupId, ofReaders),
     })
     for (const event of events)
-      story.take(
+      history.take(
         event.kind === 'received' && isAbout(event, record) && this.#isContested(event)
           ? { ...event, isPresumed: true }
           : event,
       )
     const isWhole = isTimed && write.atMs >= this.#coverage.sinceMs
     const stateIn = (groupId: string): GroupState => {
-      const found = story.stateOf(groupId, commits.get(groupId)!.get(partition) ?? -1, isWhole)
+      const found = history.stateOf(groupId, commits.get(groupId)!.get(partition) ?? -1, isWhole)
       const { isStable, topics } = this.#standings.get(groupId) ?? {}
       const isDropped = found.state === 'waiting' && isStable && !topics?.includes(topic)
       return isDropped
@@ -131,7 +131,7 @@ export class Ledger {
         : found
     }
     const groupIds = [...new Set([...commits.keys(), ...this.#members.keys(), ...this.#standings.keys()])]
-    const outside = story.reads.filter(
+    const outside = history.reads.filter(
       (read) => read.groupIds.length === 0 && !groupIds.some((id) => this.#mayBeOf(read, id)),
     )
     return {

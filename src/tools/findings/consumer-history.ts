@@ -63,7 +63,7 @@ export interface Departure extends Pick<ClusterEvent<'departed'>, 'atMs' | 'memb
   readonly wasBusy: boolean
 }
 
-export interface GroupStory {
+export interface GroupMembership {
   /** The broker that has last been its coordinator. */
   nodeId: number
   /** Those that are connected, in the order in which they joined. */
@@ -85,8 +85,8 @@ const isLook = ({ groupIds, began }: Reading): boolean =>
   groupIds.length === 0 ? isLookingClient(began.clientId) : groupIds.every(isLookingGroup)
 
 /** What the events of a cluster's journals say about its groups, in bounded memory. Looks at the records are left out. */
-export class Chronicle {
-  readonly groups = new BoundedMap<string, GroupStory>(MAX_GROUPS)
+export class ConsumerHistory {
+  readonly groups = new BoundedMap<string, GroupMembership>(MAX_GROUPS)
   /** From this time on, the journals have every read. */
   readsSinceMs = 0
   hasForgotten = false

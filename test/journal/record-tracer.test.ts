@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { ClusterEvent } from '../../src/journal/events.ts'
-import { Ledger } from '../../src/journal/state.ts'
-import type { PlacedRecord } from '../../src/journal/story.ts'
+import type { PlacedRecord } from '../../src/journal/record-history.ts'
+import { RecordTracer } from '../../src/journal/record-tracer.ts'
 
 const COMMON = { nodeId: 1, clientId: 'app', host: '127.0.0.1', connection: 1, topic: 'orders', partition: 0 }
 const AT_5 = { start: 5, end: 6 }
@@ -27,8 +27,8 @@ function fateOf(
     topics: ['orders'],
     offsets: offset < 0 ? [] : [{ ...COMMON, offset }],
   }))
-  const ledger = new Ledger(events as unknown as ClusterEvent[], groups, { sinceMs, lack: 'a gap' })
-  return ledger.fateOf({ ...COMMON, offset: 5, timestamp: 100, ...record })
+  const tracer = new RecordTracer(events as unknown as ClusterEvent[], groups, { sinceMs, lack: 'a gap' })
+  return tracer.fateOf({ ...COMMON, offset: 5, timestamp: 100, ...record })
 }
 
 const statesOf = (...args: Parameters<typeof fateOf>) =>

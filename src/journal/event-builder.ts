@@ -1,8 +1,8 @@
 import type { OfPartition } from '../../protocol/journal.ts'
-import { type Claim, isPresumed, type Reader, rivalsOf } from './claims.ts'
 import { Connections } from './connections.ts'
 import type { ClusterEvent, StartReason } from './events.ts'
 import { fieldsOf, type Seen } from './merge.ts'
+import { type Assignment, isPresumed, type Reader, rivalsOf } from './reader-matching.ts'
 import { connectionKey, Readers, trackedMap } from './readers.ts'
 
 /** Where a group is in a partition. */
@@ -17,7 +17,7 @@ interface Progress {
 type Began = ClusterEvent<'began'>
 
 /** Turns the facts of all brokers, in their order, into the events of the cluster. It judges nothing. */
-export class Account {
+export class EventBuilder {
   readonly #readers = new Readers()
   readonly #connections = new Connections()
   /** By topic id, so that a topic that is created again begins without progress. */
@@ -129,16 +129,18 @@ export class Account {
 
   #began(fact: Seen<'began'>): void {
     const newLeaderMs = this.#newLeaders.get(`${fact.topic} ${fact.partition}`) ?? 0
-    const { reader, claims } = this.#readers.began(fact, newLeaderMs)
+    const { reader, assignments } = this.#readers.began(fact, newLeaderMs)
     // After a change of leader, the first start in the new topic may be lost.
     const isRecreated = newLeaderMs < (this.#deletions.get(fact.topic) ?? 0)
-    const starts = claims.map((claim) => {
-      const progress = this.#progressOf(claim)
-      const start = startOf(fact, claim, progress, newLeaderMs)
-      return isRecreated && start.reason === 'continued' && !progress.reader ? startAfterDeletion(fact, claim) : start
+    const starts = assignments.map((assignment) => {
+      const progress = this.#progressOf(assignment)
+      const start = startOf(fact, assignment, progress, newLeaderMs)
+      return isRecreated && start.reason === 'continued' && !progress.reader
+        ? startAfterDeletion(fact, assignment)
+        : start
     })
-    for (const [at, claim] of claims.entries()) {
-      const progress = this.#progressOf(claim)
+    for (const [at, assignment] of assignments.entries()) {
+      const progress = this.#progressOf(assignment)
       progress.reader = reader
       if (starts[at]!.reason !== 'continued') progress.start = fact.offset
     }
@@ -163,12 +165,12 @@ export class Account {
     return this.#pending.get(id) ?? this.#pending.set(id, trackedMap()).get(id)!
   }
 
-  readonly #uncommitted = (claim: Claim): ClusterEvent<'departed'>['uncommitted'] => {
-    const { topic, partition, groupId, readers } = claim
+  readonly #uncommitted = (assignment: Assignment): ClusterEvent<'departed'>['uncommitted'] => {
+    const { topic, partition, groupId, readers } = assignment
     const reader = readers.findLast(
       (one) => one.groupIds.length === 1 && one.groupIds[0] === groupId && !isPresumed(one),
     )
-    const { commit = -1 } = this.#progressOf(claim)
+    const { commit = -1 } = this.#progressOf(assignment)
     const start = commit < 0 ? reader?.start : commit
     const hasReceived = reader !== undefined && reader.position > Math.max(start!, reader.start)
     return hasReceived ? [{ topic, partition, start: start!, end: reader.position }] : []
@@ -192,7 +194,7 @@ const within = (field: 'skipped' | 'abandoned', start: number, end: number): Pic
   start < end ? { [field]: { start, end } } : {}
 
 /** A client that knows topics only by name keeps its position when its topic is deleted and created again. */
-function startAfterDeletion(fact: Seen<'began'>, { readers }: Claim): Pick<Began, 'reason' | 'skipped'> {
+function startAfterDeletion(fact: Seen<'began'>, { readers }: Assignment): Pick<Began, 'reason' | 'skipped'> {
   const { offset, logStart } = fact
   const isKept = offset > logStart && readers.some(({ position }) => position === offset)
   return { reason: isKept ? 'deleted topic' : placeOf(fact), ...within('skipped', logStart, offset) }
@@ -214,7 +216,7 @@ function lossesOf({ offset, logStart }: Seen<'began'>, groupId: string, { reader
  */
 function startOf(
   fact: Seen<'began'>,
-  { lookUp, readers, groupId }: Claim,
+  { lookUp, readers, groupId }: Assignment,
   progress: Progress,
   newLeaderMs: number,
 ): Pick<Began, 'reason' | 'commit' | 'skipped' | 'abandoned'> {

@@ -4,26 +4,26 @@ import type { Client } from '../../../src/tools/client/client.ts'
 import { JournalReader } from '../../../src/tools/client/journal.ts'
 import { abandonedRecords } from '../../../src/tools/findings/checks/abandoned-records.ts'
 import { missedRecords } from '../../../src/tools/findings/checks/missed-records.ts'
-import { Chronicle } from '../../../src/tools/findings/chronicle.ts'
+import { ConsumerHistory } from '../../../src/tools/findings/consumer-history.ts'
 import { Coverage } from '../../../src/tools/findings/coverage.ts'
 import type { Survey } from '../../../src/tools/findings/survey.ts'
 
 const CLIENT = { atMs: 1, nodeId: 1, clientId: 'app', host: '', connection: 1 }
 const ORDERS = { topic: 'orders', partition: 0 }
 
-async function chronicleOf(t: Test, events: ClusterEvent[]): Promise<Chronicle> {
+async function historyOf(t: Test, events: ClusterEvent[]): Promise<ConsumerHistory> {
   t.capture(JournalReader.prototype, 'read', async () => events)
-  const chronicle = new Chronicle({ system: {} } as Client)
-  await chronicle.update()
-  return chronicle
+  const consumers = new ConsumerHistory({ system: {} } as Client)
+  await consumers.update()
+  return consumers
 }
 
-t.test('the restart of a broker ends the stories of only the groups that it has coordinated last', async (t) => {
+t.test('the restart of a broker ends the memberships of only the groups that it has coordinated last', async (t) => {
   const assigned = (groupId: string, nodeId: number): ClusterEvent => ({
     ...CLIENT,
     ...{ kind: 'assigned', nodeId, groupId, memberId: 'm', cause: 'returned', assignment: [] },
   })
-  const { groups } = await chronicleOf(t, [
+  const { groups } = await historyOf(t, [
     ...[assigned('here', 1), assigned('elsewhere', 2), assigned('moved', 1), assigned('moved', 2)],
     { kind: 'gap', cause: 'restarted', nodeId: 1, atMs: 2 },
   ])
@@ -43,15 +43,15 @@ for (const [name, groupsOf, found] of [
         ...{ offset: 3, logStart: 0, logEnd: 3, isEnd: true, skipped: { start: 0, end: 3 } },
       }),
     )
-    const chronicle = await chronicleOf(t, starts)
+    const consumers = await historyOf(t, starts)
     let looks = 0
-    for (const reading of chronicle.readings.get('orders-0')!)
+    for (const reading of consumers.readings.get('orders-0')!)
       for (const [key, value] of Object.entries(reading))
         Object.defineProperty(reading, key, { get: () => ++looks && value })
     const groupIds = new Set(starts.flatMap((one) => one.groupIds))
     let candidates = 0
     const survey = {
-      ...{ chronicle, nowMs: 2, groups: groupIds, spans: new Map([['orders-0', { ...ORDERS, start: 0, end: 3 }]]) },
+      ...{ consumers, nowMs: 2, groups: groupIds, spans: new Map([['orders-0', { ...ORDERS, start: 0, end: 3 }]]) },
       offsets: async () => Array.from(groupIds, (groupId) => ({ ...ORDERS, groupId, offset: 3 })),
       firstOf: (all: unknown[]) => {
         candidates = all.length
@@ -72,7 +72,7 @@ t.test("a presumed reader's start at the end counts for a group only once the re
   const presumed = { ...own, isPresumed: true } as const
   const summariesOf = async (...events: ClusterEvent[]) => {
     const survey = {
-      ...{ chronicle: await chronicleOf(t, events), nowMs: 2, groups: new Set(['billing']), clients: [] },
+      ...{ consumers: await historyOf(t, events), nowMs: 2, groups: new Set(['billing']), clients: [] },
       spans: new Map([['orders-0', { ...ORDERS, start: 0, end: 4, stable: 4 }]]),
       client: { commands: { moveGroupToStart: () => '' } },
       offsets: async () => [],
@@ -96,7 +96,7 @@ t.test('a presumed reader does not abandon the records that a group has left unc
     const next = { ...first, connection: 2, offset: 3, abandoned: { start: 0, end: 3 }, isPresumed }
     let suspects = 0
     const survey = {
-      ...{ chronicle: await chronicleOf(t, [first, next]), nowMs: 2, groups: new Set(['billing']) },
+      ...{ consumers: await historyOf(t, [first, next]), nowMs: 2, groups: new Set(['billing']) },
       ...{ spans: new Map([['orders-0', { ...ORDERS, start: 0, end: 3 }]]), judgesRepeats: true },
       positionOf: () => ({ offset: 0 }),
       offsets: async () => [],

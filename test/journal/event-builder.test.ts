@@ -1,8 +1,8 @@
 import * as fc from 'fast-check'
 import t from 'tap'
-import { Account } from '../../src/journal/account.ts'
+import { EventBuilder } from '../../src/journal/event-builder.ts'
 import type { ClusterEvent } from '../../src/journal/events.ts'
-import { Ledger } from '../../src/journal/state.ts'
+import { RecordTracer } from '../../src/journal/record-tracer.ts'
 import { textOf } from '../../src/journal/text.ts'
 
 const COORDINATOR = 9
@@ -10,7 +10,7 @@ const PLACE = { topic: 'orders', partition: 0 }
 
 /** Consumers that all have one client id, on one partition. It notes facts as brokers do, and knows the truth. */
 class Scene {
-  readonly account = new Account()
+  readonly builder = new EventBuilder()
   readonly events: ClusterEvent[] = []
   readonly groupOf = new Map<number, string | undefined>()
   readonly commits = new Map<string, number>()
@@ -37,7 +37,7 @@ class Scene {
   }
 
   tell() {
-    this.events.push(...this.account.tell(this.#facts.splice(0) as never))
+    this.events.push(...this.builder.tell(this.#facts.splice(0) as never))
     return this.events.map(textOf)
   }
 
@@ -107,8 +107,8 @@ class Scene {
   stateOf(groupId: string, offset: number) {
     this.tell()
     const standing = { groupId, topics: ['orders'], offsets: [{ ...PLACE, offset: this.commits.get(groupId)! }] }
-    const ledger = new Ledger(this.events, [standing], { sinceMs: 0, lack: '' })
-    return ledger.fateOf({ ...PLACE, offset, timestamp: 0 }).groups[0]
+    const tracer = new RecordTracer(this.events, [standing], { sinceMs: 0, lack: '' })
+    return tracer.fateOf({ ...PLACE, offset, timestamp: 0 }).groups[0]
   }
 
   look(offset: number) {

@@ -101,7 +101,7 @@ export const isAbout = (
   holds(event, record.offset) && (event.leaderEpoch ?? record.leaderEpoch) === (record.leaderEpoch ?? event.leaderEpoch)
 
 /** Follows one record through the events of its partition. */
-export class Story {
+export class RecordHistory {
   /** Each time that the record was sent. */
   readonly reads: Read[] = []
   readonly #record: PlacedRecord
