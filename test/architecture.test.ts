@@ -83,5 +83,5 @@ t.test('wrongReferences() finds references to missing files and undeclared ident
   check(`${partition} calls \`Partition.bury\``, ['Partition.bury is not declared in src/replica/partition.ts'])
   check(`\`src/log/log.ts\` ${partition} \`Log\``, ['Log is not declared in src/replica/partition.ts'])
   check(`${partition}\n\n\`Partition.apply\``, ['Partition.apply is not declared in a file named before it'])
-  check(`- ${partition}\n- \`topicIdPartitionKey\``, ['partitionKey is not declared in a file named before it'])
+  check(`- ${partition}\n- \`topicIdPartitionKey\``, ['topicIdPartitionKey is not declared in a file named before it'])
 })
