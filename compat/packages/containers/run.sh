@@ -21,7 +21,7 @@ install_module() (
   set -e
   case $1 in
     java) cd java && source ../../../lib/jars.sh && download_jars target/jars ;;
-    volumes) cd ../../comparisons/apache && source ../../lib/jars.sh && download_jars ../../packages/containers/target/kafka-3.6 -Dkafka.version=3.6.2 ;;
+    volumes) cd ../../comparisons/apache/releases && source ../../../lib/jars.sh && download_jars ../../../packages/containers/target/kafka-3.6 -Dkafka.version=3.6.2 ;;
     node) cd node && source ../../../lib/install.sh ;;
     python) cd python && source ../../../lib/venv.sh ;;
     go) cd go && go build -o target/module . ;;
