@@ -40,7 +40,7 @@ export function damageOf(
     ),
     uncheckedGaps: [...logs.all()].flatMap(({ topic, partition, logStartOffset, damage: { unchecked } }) => {
       const [gap] = unchecked.after(logStartOffset)
-      return gap ? { topic, partition, start: gap.from, end: gap.to, file: unchecked.path } : []
+      return gap ? { topic, partition, ...gap, file: unchecked.path } : []
     }),
     comparisons: [...logs.all()].flatMap(({ topic, partition, damage: { comparison } }) =>
       comparison ? { topic, partition, ...comparison } : [],

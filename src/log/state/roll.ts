@@ -117,7 +117,7 @@ export class Roller {
     // If the new segment starts past the log end, mark the skipped offsets as a legal gap. The records at those offsets
     // were not lost: compaction on the leader has removed them.
     if (baseOffset > logEndOffset && skipped === 'compacted') {
-      gaps.allow({ from: logEndOffset, to: baseOffset })
+      gaps.allow({ start: logEndOffset, end: baseOffset })
       gaps.saveNow()
     }
     gaps.segmentsChanged(isCompacted(this.#log.config))
@@ -135,7 +135,7 @@ export class Roller {
     const start = log.logEndOffset
     // The missing records may have ended transactions.
     log.producers.isPartial = true
-    log.damage.prove({ from: start, to: end })
+    log.damage.prove({ start, end })
     // Without the list, a start would take the new segment for a roll that a power failure has torn.
     active.damage.set([...active.damage.stretches, { from: active.sizeBytes, to: active.sizeBytes, start, end }])
     log.damageChanged()

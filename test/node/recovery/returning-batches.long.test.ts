@@ -30,8 +30,8 @@ rmSync(join(rolled, 'replication-offset-checkpoint'))
   await broker.produce('orders', [{ key: 'too long for the first segment'.repeat(6), value: '<orders 3>' }])
 }
 const losses = [
-  { from: 0, to: 0 },
-  { from: 1, to: 3 },
+  { start: 0, end: 0 },
+  { start: 1, end: 3 },
 ]
 writeFileSync(join(rolled, LOSSES), SIDE_FILES.losses.encode({ gaps: losses, isVerified: true }))
 

@@ -265,7 +265,7 @@ t.test('a gap in doubt is not filled from a replica that has missed a tombstone,
   await loseGapList(c)
   const { ranges, unchecked } = c.node(1).partition().log.damage
   t.same([stateOn(1), ranges], ['w,x,y,z,a,b', []])
-  t.has(unchecked.after(0)[0], { from: 1, to: 2 })
+  t.has(unchecked.after(0)[0], { start: 1, end: 2 })
 })
 
 t.test('a segment that is lost with the list of gaps returns from a replica outside the ISR', async (t) => {

@@ -1,4 +1,4 @@
-import type { SegmentGap } from '../../../../protocol/checkpoint/segment-gaps.ts'
+import type { Offsets } from '../../../../protocol/offsets.ts'
 import { type BatchView, batches } from '../../../../protocol/records/batch.ts'
 import type { Flusher } from '../../state/flusher.ts'
 import type { LogState } from '../../state/log-state.ts'
@@ -33,7 +33,7 @@ export class FetchedGaps {
     for (const gap of this.#stale(fetched)) gaps.forget(gap)
     for (const gap of this.#unlisted(fetched)) {
       gaps.allow(gap)
-      this.#aheadEnd = Math.max(this.#aheadEnd, gap.to)
+      this.#aheadEnd = Math.max(this.#aheadEnd, gap.end)
     }
     const ended = () => {
       this.#saving = undefined
@@ -68,30 +68,30 @@ export class FetchedGaps {
   }
 
   /** Returns the gaps that were listed ahead for the offsets of these batches, and that the batches do not have. */
-  #stale(next: readonly BatchView[]): SegmentGap[] {
+  #stale(next: readonly BatchView[]): Offsets[] {
     const { gaps, logEndOffset } = this.#log
     if (logEndOffset >= this.#aheadEnd || (next[0]?.baseOffset ?? -1) < logEndOffset) return []
-    const exists = ({ from, to }: SegmentGap) =>
-      next.some(({ baseOffset }, at) => baseOffset === to && (next[at - 1]?.nextOffset ?? logEndOffset) === from)
-    return gaps.overlapping({ from: logEndOffset, to: next.at(-1)!.nextOffset }).filter((gap) => !exists(gap))
+    const exists = ({ start, end }: Offsets) =>
+      next.some(({ baseOffset }, at) => baseOffset === end && (next[at - 1]?.nextOffset ?? logEndOffset) === start)
+    return gaps.overlapping({ start: logEndOffset, end: next.at(-1)!.nextOffset }).filter((gap) => !exists(gap))
   }
 
-  #unlisted(fetched: readonly BatchView[]): SegmentGap[] {
-    const { gaps, segments, config, environment, logEndOffset: from } = this.#log
-    const to = fetched[0]?.baseOffset ?? -1
-    if (to < from) return []
+  #unlisted(fetched: readonly BatchView[]): Offsets[] {
+    const { gaps, segments, config, environment, logEndOffset: start } = this.#log
+    const end = fetched[0]?.baseOffset ?? -1
+    if (end < start) return []
     const rolls = mustRoll(segments.active, fetched, config, environment.clock.wallMs())
-    const between = rolls && from < to ? { from, to } : undefined
-    const inside = this.#firstIn(rolls ? to : segments.active.baseOffset, fetched)
+    const between = rolls && start < end ? { start, end } : undefined
+    const inside = this.#firstIn(rolls ? end : segments.active.baseOffset, fetched)
     return [between, inside].flatMap((gap) => (gap === undefined || gaps.has(gap) ? [] : gap))
   }
 
   /** Returns the first gap of the segment at `baseOffset`, unless one is listed. */
-  #firstIn(baseOffset: number, fetched: readonly BatchView[]): SegmentGap | undefined {
-    let from = Math.max(this.#log.logEndOffset, baseOffset)
-    for (const { baseOffset: to, nextOffset } of fetched) {
-      if (to > from) return this.#log.gaps.hasFrom(baseOffset, to) ? undefined : { from, to }
-      from = nextOffset
+  #firstIn(baseOffset: number, fetched: readonly BatchView[]): Offsets | undefined {
+    let start = Math.max(this.#log.logEndOffset, baseOffset)
+    for (const { baseOffset: end, nextOffset } of fetched) {
+      if (end > start) return this.#log.gaps.hasFrom(baseOffset, end) ? undefined : { start, end }
+      start = nextOffset
     }
     return undefined
   }

@@ -346,7 +346,7 @@ export class Compaction {
     if (from < to) {
       // Compaction is about to leave an offset gap between two segments. Record that gap first, so that a restart does
       // not mistake it for lost records.
-      gaps.allow({ from, to })
+      gaps.allow({ start: from, end: to })
       await this.#flusher.flushNames()
       reader.ensureUnchanged()
     }

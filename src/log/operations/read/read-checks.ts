@@ -34,11 +34,11 @@ export class ReadChecks {
       endOffset,
       hasEpoch: (epoch, at) => log.epochs.agrees(epoch, at) || segment.hasUnlistedEpochs,
       wasReplaced: (batch) => log.truncated?.wasReplaced(batch) ?? false,
-      mayEndAt: (from) =>
+      mayEndAt: (start) =>
         log.logStartOffset >= endOffset ||
         segment === log.segments.active ||
         !segment.damage.isEmpty ||
-        log.gaps.explains({ from, to: endOffset }, false),
+        log.gaps.explains({ start, end: endOffset }, false),
     }
     return new ReadChecks(bounds, offset)
   }

@@ -68,16 +68,16 @@ export class LogTiering {
 
   /** Call it before `offloadBelow`, which then need not block for its syncs. */
   async expectOffload(offset: number): Promise<void> {
-    const { segments, logStartOffset: from } = this.#log
-    const to = segments.holding(offset)?.baseOffset ?? 0
-    if (to > Math.max(from, segments.first.baseOffset)) await saveRangeAhead(this.#log, { from, to })
+    const { segments, logStartOffset: start } = this.#log
+    const end = segments.holding(offset)?.baseOffset ?? 0
+    if (end > Math.max(start, segments.first.baseOffset)) await saveRangeAhead(this.#log, { start, end })
   }
 
   /** Does the same before retention removes up to `maxSegments` below the log start offset. */
   async expectRemoval(maxSegments: number): Promise<void> {
     const { segments, logStartOffset } = this.#log
     const next = segments.all.slice(1, maxSegments + 1).findLast(({ baseOffset }) => baseOffset <= logStartOffset)
-    if (next !== undefined) await saveRangeAhead(this.#log, { from: next.baseOffset, to: next.baseOffset })
+    if (next !== undefined) await saveRangeAhead(this.#log, { start: next.baseOffset, end: next.baseOffset })
   }
 
   /** Removes the segments that end at or below `offset`, whose records stay in the log. Returns their size. */

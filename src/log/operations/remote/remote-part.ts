@@ -16,13 +16,13 @@ export interface RemoteHistory {
 
 /** Call this before the first segment changes. Otherwise a restart would take the change for retention, or for a loss. */
 export function saveRemoteRange(log: LogState, range: RemoteRange): void {
-  if (!log.isTiered && log.remoteRange === undefined && range.from === range.to) return
+  if (!log.isTiered && log.remoteRange === undefined && range.start === range.end) return
   try {
     log.remoteRangeFile.write(range)
     log.remoteRange = range
   } catch (error) {
     // Only the removal of segments makes room. With the older range, a restart reports them as a hole.
-    if (!isDiskFull(error) || (log.remoteRange === undefined && range.from < range.to)) throw error
+    if (!isDiskFull(error) || (log.remoteRange === undefined && range.start < range.end)) throw error
   }
 }
 
@@ -34,7 +34,7 @@ export async function saveRangeAhead(log: LogState, range: RemoteRange): Promise
   const { remoteRangeFile, slot, changes } = log
   const mark = takeMark()
   try {
-    if (range.from < range.to) await log.producers.snapshots.sync(range.to)
+    if (range.start < range.end) await log.producers.snapshots.sync(range.end)
     if (log.isClosed || slot.isTruncating || changes.since(mark, FILE_CHANGES) || !log.isTiered) return
     await remoteRangeFile.save(range)
     if (remoteRangeFile.has(range)) log.remoteRange = range
@@ -48,10 +48,10 @@ export async function saveRangeAhead(log: LogState, range: RemoteRange): Promise
 export function applyTiering(log: LogState): void {
   const { localLogStartOffset, logStartOffset, remoteRange } = log
   if (log.isTiered) {
-    if (!Number.isFinite(remoteRange?.to) && localLogStartOffset > 0)
-      saveRemoteRange(log, { from: logStartOffset, to: localLogStartOffset })
+    if (!Number.isFinite(remoteRange?.end) && localLogStartOffset > 0)
+      saveRemoteRange(log, { start: logStartOffset, end: localLogStartOffset })
   } else if (
-    Number.isFinite(remoteRange?.to) &&
+    Number.isFinite(remoteRange?.end) &&
     logStartOffset < localLogStartOffset &&
     !log.config['remote.log.delete.on.disable']
   ) {
@@ -70,7 +70,7 @@ export function applyTiering(log: LogState): void {
 
 /** Makes durable what recovery could not derive without the segments below `offset`. */
 export function prepareOffload(log: LogState, logStartOffset: number, offset: number): void {
-  const range = { from: logStartOffset, to: offset }
+  const range = { start: logStartOffset, end: offset }
   if (!log.remoteRangeFile.has(range)) syncSnapshot(log, offset)
   saveRemoteRange(log, range)
 }
@@ -97,5 +97,5 @@ export function installHistory(log: LogState, history: RemoteHistory): void {
   log.epochs.saveNow(offset)
   if (producerSnapshot !== undefined) log.producers.snapshots.write(offset, producerSnapshot)
   syncSnapshot(log, offset)
-  saveRemoteRange(log, { from: logStartOffset, to: offset })
+  saveRemoteRange(log, { start: logStartOffset, end: offset })
 }

@@ -174,11 +174,10 @@ export class Repair {
     const { log } = this.#parts
     const accepted = log.damage.ranges.filter(({ mayBeCompacted }) => mayBeCompacted)
     if (accepted.length === 0) return
-    if (!isConfirmed)
-      log.guard(() => log.damage.unchecked.add(accepted.map(({ start, end }) => ({ from: start, to: end }))))
+    if (!isConfirmed) log.guard(() => log.damage.unchecked.add(accepted))
     for (const { start, end } of accepted) {
       const segment = log.segments.holding(start)!
-      log.gaps.allow({ from: segment.damage.last!.start, to: end })
+      log.gaps.allow({ start: segment.damage.last!.start, end })
       segment.damage.dropLast()
     }
     log.damageChanged()

@@ -216,7 +216,7 @@ export class SegmentRepair {
   *#index(producers: ProducerState, end: number, isWhole: boolean): FilesReading<Map<Segment, AbortedTxn[]>> {
     const [log, target] = [this.#log, this.#target]
     if (isWhole && !this.#endsInDamage && this.#endOffset < end) {
-      log.gaps.allow({ from: this.#endOffset, to: end })
+      log.gaps.allow({ start: this.#endOffset, end })
       log.gaps.saveNow()
     }
     yield* replayProducers(log, producers, log.logStartOffset, target.baseOffset)

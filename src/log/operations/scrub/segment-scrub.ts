@@ -169,21 +169,21 @@ export class SegmentScrub {
   *#checkBatches(indexes: IndexChecks | undefined): Reading<void> {
     const [log, segment] = [this.#log, this.#segment]
     const { writtenBytes } = segment
-    const rest = { from: segment.baseOffset, to: log.segments.next(segment)?.baseOffset ?? log.writtenEndOffset }
+    const rest = { start: segment.baseOffset, end: log.segments.next(segment)?.baseOffset ?? log.writtenEndOffset }
     for (let at = segment.damage.intactFrom(0); at < writtenBytes; at = segment.damage.intactFrom(at)) {
-      const checks = ReadChecks.of(log, segment, at, rest.from)
+      const checks = ReadChecks.of(log, segment, at, rest.start)
       const visit = (batch: BatchView, position: number): boolean => {
         checks.header(batch, position)
         checks.content(batch, position)
         indexes?.compare(batch, position)
-        rest.from = batch.nextOffset
-        if (rest.from <= log.logStartOffset) this.#aborts.forget()
+        rest.start = batch.nextOffset
+        if (rest.start <= log.logStartOffset) this.#aborts.forget()
         return true
       }
       at = yield* eachBatch(at, checks.end, visit, { windowBytes: this.#pace.readBytes })
       if (at < checks.end) throw checks.suspect(at)
     }
-    if (Math.max(rest.from, log.logStartOffset) < rest.to && !log.gaps.explains(rest, false))
+    if (Math.max(rest.start, log.logStartOffset) < rest.end && !log.gaps.explains(rest, false))
       throw new SuspectedDamage(segment.path, writtenBytes)
     indexes?.end()
   }

@@ -122,8 +122,8 @@ export class LogTruncator {
     this.#lowerRecoveryPoint(lowestEnd)
     this.#lowerCheckpoints()
     // A crash may leave no segment. A tiered log then loads at its stored start, which must not be lower.
-    if (log.isTiered && (log.remoteRange?.from ?? lowestEnd) < lowestEnd)
-      saveRemoteRange(log, { from: lowestEnd, to: log.segments.first.baseOffset })
+    if (log.isTiered && (log.remoteRange?.start ?? lowestEnd) < lowestEnd)
+      saveRemoteRange(log, { start: lowestEnd, end: log.segments.first.baseOffset })
     log.ownSegments?.beforeLogStart(log.dir, offset)
     markCut(log.environment.disk, log.dir)
     const asideDirs = aside === undefined ? [] : this.#moveAside(log.segments.all, aside, mustSync)
@@ -137,7 +137,7 @@ export class LogTruncator {
     log.epochs.clear()
     log.epochs.saveNow(offset)
     log.producers.snapshots.removeWhere(() => true)
-    if (history === undefined) saveRemoteRange(log, { from: offset, to: offset })
+    if (history === undefined) saveRemoteRange(log, { start: offset, end: offset })
     else installHistory(log, history)
     this.#markFirst(offset)
     this.#roller.addSegment(offset)
@@ -229,7 +229,7 @@ export class LogTruncator {
     this.#isLowered = false
     log.logStartOffset = Math.min(log.logStartOffset, end)
     log.startDoubtedTo = Math.min(log.startDoubtedTo, end)
-    if (end < (log.remoteRange?.from ?? 0)) saveRemoteRange(log, { from: end, to: end })
+    if (end < (log.remoteRange?.start ?? 0)) saveRemoteRange(log, { start: end, end })
     log.gaps.truncateEnd(end)
     producers.snapshots.removeWhere((offset) => offset > end)
     log.highWatermark = Math.min(log.highWatermark, end)
@@ -274,7 +274,7 @@ export class LogTruncator {
     const { segments, producers } = this.#log
     this.#log.ownSegments?.beforeLogStart(this.#log.dir, next.baseOffset)
     if (areUploaded) prepareOffload(this.#log, this.#log.logStartOffset, next.baseOffset)
-    else saveRemoteRange(this.#log, { from: next.baseOffset, to: next.baseOffset })
+    else saveRemoteRange(this.#log, { start: next.baseOffset, end: next.baseOffset })
     this.#markFirst(next.baseOffset)
     segments.remove(gone)
     if (!areUploaded) this.#log.advanceLogStart(next.baseOffset)

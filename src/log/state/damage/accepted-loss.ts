@@ -23,13 +23,13 @@ export class AcceptedLoss {
     return this.#disk.exists(this.#file.path)
   }
 
-  get ranges(): Offsets[] {
+  get ranges(): readonly Offsets[] {
     const list = peekSideFile(this.#disk, this.#dir, SIDE_FILES.accepted)
-    return list?.isVerified ? list.gaps.map(({ from, to }) => ({ start: from, end: to })) : []
+    return list?.isVerified ? list.gaps : []
   }
 
   write(ranges: readonly Offsets[]): void {
-    this.#file.saveNow({ gaps: ranges.map(({ start, end }) => ({ from: start, to: end })), isVerified: true })
+    this.#file.saveNow({ gaps: ranges, isVerified: true })
   }
 
   remove(): void {

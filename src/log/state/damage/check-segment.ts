@@ -56,7 +56,7 @@ export function* checkSegment(log: LogParts, segment: Segment, options: CheckOpt
   if (segment.hasChangedSince(mark)) return scan
   if (!options.isReadOnly) epochs.writeCorrections(log, segment)
   const last = { from: scan.endPosition, to: sizeBytes, start: scan.endOffset, end: endOffset ?? scan.endOffset }
-  if (last.start < last.end && log.gaps.explains({ from: last.start, to: last.end }, last.from < last.to))
+  if (last.start < last.end && log.gaps.explains({ start: last.start, end: last.end }, last.from < last.to))
     last.start = last.end
   const isWhole = endOffset === undefined || (last.from === last.to && last.start === last.end)
   const stretches = [...scan.stretches, ...stillDisowned].sort((one, other) => one.from - other.from)

@@ -1,4 +1,4 @@
-import type { GapList, SegmentGap } from '../../../../protocol/checkpoint/segment-gaps.ts'
+import type { GapList } from '../../../../protocol/checkpoint/segment-gaps.ts'
 import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
 import type { Comparison, RepairedRange } from '../../../../protocol/observations.ts'
 import type { Offsets } from '../../../../protocol/offsets.ts'
@@ -59,7 +59,7 @@ export class LogDamage {
   readonly #gaps: SegmentGaps
   readonly #file: SideFile<GapList>
   readonly #unansweredFile: SideFile<readonly number[]>
-  readonly #proven: SegmentGap[] = []
+  readonly #proven: Offsets[] = []
   #lastGivenUp: readonly (Offsets & { readonly at: Mark })[] | undefined
   #ranges: readonly DamagedRange[] = []
 
@@ -74,17 +74,17 @@ export class LogDamage {
   }
 
   /** Returns the ranges that the checkpoint file lists. If the file is damaged too, any offset may be. */
-  load(names: ReadonlySet<string>): readonly SegmentGap[] {
+  load(names: ReadonlySet<string>): readonly Offsets[] {
     this.losses.load(names)
     this.unchecked.load(names)
     this.storedUnanswered = this.#unansweredFile.read(names)
     const list = this.#file.read(names)
     if (list?.isVerified) this.#proven.push(...list.gaps)
-    return list?.gaps ?? (this.#file.exists ? [{ from: 0, to: Number.POSITIVE_INFINITY }] : [])
+    return list?.gaps ?? (this.#file.exists ? [{ start: 0, end: Number.POSITIVE_INFINITY }] : [])
   }
 
   /** Notes that the log has had records at these offsets, so that a gap there is beyond doubt. */
-  prove(offsets: SegmentGap): void {
+  prove(offsets: Offsets): void {
     this.#proven.push(offsets)
   }
 
@@ -138,7 +138,7 @@ export class LogDamage {
   #rangesOf(segment: Segment, logStartOffset: number): DamagedRange[] {
     return segment.damage.stretches
       .map(({ from, to, start, end, disowned }) => {
-        const isUnproven = from === to && !this.#proven.some((proof) => proof.from < end && start < proof.to)
+        const isUnproven = from === to && !this.#proven.some((proof) => proof.start < end && start < proof.end)
         return {
           start: Math.max(start, logStartOffset),
           end,
@@ -173,7 +173,7 @@ export class LogDamage {
 
   /** Writes the checkpoint file, or removes it if no damage is left. With a doubtful range it proves nothing. */
   save(): void {
-    const gaps = this.#ranges.map(({ start, end }) => ({ from: start, to: end }))
+    const gaps = this.#ranges
     this.#file.saveNow(gaps.length === 0 ? undefined : { gaps, isVerified: !this.#ranges.some(isDoubtful) })
     if (gaps.length === 0) this.#unansweredFile.saveNow(undefined)
   }

@@ -32,7 +32,7 @@ export class LostEnds {
 
   load(names: ReadonlySet<string>): void {
     const list = this.#file.read(names)
-    const [former, ...lost] = list?.isVerified ? list.gaps.map(({ from, to }) => ({ start: from, end: to })) : []
+    const [former, ...lost] = list?.isVerified ? list.gaps : []
     this.#former = former?.end ? former : undefined
     this.#lost = lost
   }
@@ -81,10 +81,7 @@ export class LostEnds {
   }
 
   #save(): void {
-    const gaps = [this.#former ?? { start: 0, end: 0 }, ...this.#lost].map(({ start, end }) => ({
-      from: start,
-      to: end,
-    }))
+    const gaps = [this.#former ?? { start: 0, end: 0 }, ...this.#lost]
     this.#file.saveNow(this.#former || this.#lost.length > 0 ? { gaps, isVerified: true } : undefined)
   }
 }

@@ -5,7 +5,7 @@ import { OpenFiles } from '../../files/open-files.ts'
 import type { Scan } from '../../segment/scan-segment.ts'
 import type { Segment } from '../../segment/segment.ts'
 import { type CheckOptions, checkSegment } from '../damage/check-segment.ts'
-import type { DamagedRange } from '../damage/log-damage.ts'
+import { type DamagedRange, isAmong } from '../damage/log-damage.ts'
 import { finishInterrupted } from './interrupted.ts'
 import { LogFiles } from './log-files.ts'
 import { Survey, type SurveyOptions } from './survey.ts'
@@ -82,7 +82,7 @@ function verdictOf(survey: Survey, watch: Parameters<typeof examineLog>[1]): Ver
     ranges: damage
       .find(survey.logStartOffset)
       .filter(({ start }) => start < endOffset)
-      .map((range) => ({ ...range, isKnown: listed.some(({ from, to }) => from <= range.start && range.end <= to) })),
+      .map((range) => ({ ...range, isKnown: isAmong(range, listed) })),
     unanswered: damage.storedUnanswered,
     missingEnd: formerEnd > endOffset ? { start: endOffset, end: formerEnd } : undefined,
     lost: damage.losses.lost,

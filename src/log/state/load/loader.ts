@@ -162,7 +162,7 @@ class Loader {
     this.#hasCutRecords = recovery.hasCutRecords
     if (this.#segments.count > 0 && this.#readEndOffset() < survey.checkpointedStart) this.#dropAll()
     if (this.#segments.count === 0) this.#createFirst(survey.emptyAt)
-    survey.mark?.renew(this.#segments.first.baseOffset, Number.isFinite(survey.remoteRange?.to))
+    survey.mark?.renew(this.#segments.first.baseOffset, Number.isFinite(survey.remoteRange?.end))
     survey.startMark?.set(survey.logStartOffset > this.#segments.first.baseOffset ? survey.logStartOffset : 0)
     survey.unsyncedMarks?.update(this.#segments.all)
     this.#endOffset = this.#readEndOffset()

@@ -68,7 +68,7 @@ function isDisputed(first: number, { facts, mark, remoteRange, firstEpoch = NONE
  */
 function expectedStart(first: number, isMarked: boolean, witnesses: Witnesses): number {
   const { files, facts, mark, remoteRange, firstEpoch = NONE } = witnesses
-  const noted = remoteRange?.to ?? NONE
+  const noted = remoteRange?.end ?? NONE
   // The first leader epoch stands in for a lost mark.
   if (isMarked && noted === NONE) return first <= firstEpoch && firstEpoch < NONE ? first : mark.offset
   const indexed = Math.min(files.offsets(OFFSET_INDEX_SUFFIX)[0] ?? NONE, files.offsets(TIME_INDEX_SUFFIX)[0] ?? NONE)

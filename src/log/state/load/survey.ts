@@ -1,4 +1,3 @@
-import type { SegmentGap } from '../../../../protocol/checkpoint/segment-gaps.ts'
 import type { Offsets } from '../../../../protocol/offsets.ts'
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { knownSpace } from '../../../base/disk.ts'
@@ -72,7 +71,7 @@ export class Survey {
   readonly remoteRange: RemoteRange | undefined
   readonly epochsProblem: string | undefined
   /** The damage that was known before the start. */
-  readonly listed: readonly SegmentGap[]
+  readonly listed: readonly Offsets[]
   /** Segments below the mark, which are no part of the log. */
   readonly outdated: readonly Segment[]
   /**
@@ -101,19 +100,20 @@ export class Survey {
   private constructor(files: LogFiles, options: SurveyOptions) {
     const { environment, dir } = options
     const { names } = files
-    const facts: LogFacts = { ...NO_FACTS, ...options, ...(files.isNew && { clean: true }) }
+    const given: LogFacts = { ...NO_FACTS, ...options, ...(files.isNew && { clean: true }) }
     const home = { disk: environment.disk, dir, isClosed: false }
     const segments = new Segments()
     const [gaps, epochs] = [new SegmentGaps(home, segments), new LeaderEpochs(home)]
-    const truncated = facts.isMetadataLog ? undefined : new TruncatedBatches(home)
+    const truncated = given.isMetadataLog ? undefined : new TruncatedBatches(home)
     this.#files = files
     this.#snapshots = files.offsets(SNAPSHOT_SUFFIX)
     this.home = home
     this.parts = { environment, segments, gaps, epochs, truncated }
     this.epochsProblem = epochs.load(names)
-    this.startMark = facts.isMetadataLog ? undefined : new LogStartMark(home, names)
-    const logStartOffset = markedStart(facts, this.startMark?.offset ?? 0, epochs.entries[0]?.startOffset)
-    this.facts = Object.assign(facts, { logStartOffset })
+    this.startMark = given.isMetadataLog ? undefined : new LogStartMark(home, names)
+    const logStartOffset = markedStart(given, this.startMark?.offset ?? 0, epochs.entries[0]?.startOffset)
+    const facts = { ...given, logStartOffset }
+    this.facts = facts
     truncated?.load(names, { isOutdated: facts.lastWriter === 'others' })
     this.txnChecksums = new TxnIndexChecksums(home)
     this.txnChecksums.load(names)
@@ -152,7 +152,7 @@ export class Survey {
     const madeUp = start && start.offset < first! ? open(start.offset) : undefined
     const outdated = found.filter(({ baseOffset }) => baseOffset < (start?.offset ?? 0))
     for (const segment of madeUp ? [madeUp, ...found] : found.slice(outdated.length)) segments.add(segment)
-    if (start?.isProven) this.damage.prove({ from: start.offset, to: first! })
+    if (start?.isProven) this.damage.prove({ start: start.offset, end: first! })
     return [outdated, madeUp]
   }
 
@@ -185,7 +185,7 @@ export class Survey {
     const [first, second] = segments.all
     if (doubted !== 'nothing' || second === undefined || first === this.madeUp) return
     if (gaps.hasShrunk(first!) || gaps.namesBetween(first!, second))
-      this.damage.prove({ from: first!.baseOffset, to: second.baseOffset })
+      this.damage.prove({ start: first!.baseOffset, end: second.baseOffset })
   }
 
   #differenceOf(segment: Segment): Difference {
@@ -196,11 +196,11 @@ export class Survey {
 
   /** Tells a segment that a roll or a compaction has left from one that was cut short, and has kept its indexes. */
   #isAsWritten(segment: Segment): boolean {
-    const to = this.parts.segments.next(segment)?.baseOffset
-    if (to === undefined) return true
+    const end = this.parts.segments.next(segment)?.baseOffset
+    if (end === undefined) return true
     if (segment === this.madeUp) return false
     const isWhole =
-      segment.sizeBytes > 0 ? segment.indexesFit : !this.#wasIndexed(segment, { from: segment.baseOffset, to })
+      segment.sizeBytes > 0 ? segment.indexesFit : !this.#wasIndexed(segment, { start: segment.baseOffset, end })
     segment.closeFile()
     return isWhole
   }
@@ -239,40 +239,40 @@ export class Survey {
   }
 
   /** Compares the end of each closed segment with the base offset of the next one. */
-  *#findHoles(flushed: readonly Segment[]): FilesReading<SegmentGap[]> {
+  *#findHoles(flushed: readonly Segment[]): FilesReading<Offsets[]> {
     const { segments, gaps } = this.parts
-    const holes: SegmentGap[] = []
+    const holes: Offsets[] = []
     for (const segment of flushed) {
-      const to = segments.next(segment)?.baseOffset ?? 0
+      const end = segments.next(segment)?.baseOffset ?? 0
       // A segment without its index is scanned anyway.
       const isIndexed = segment.sizeBytes === 0 || this.#files.has(segment.baseOffset, OFFSET_INDEX_SUFFIX)
-      if (to <= this.facts.logStartOffset || !isIndexed) continue
-      const from = yield* inFile(segment.path, segment.findEndOffset())
-      const mayEndInDamage = from < to && to <= gaps.trustedTo && !segment.indexesFit
+      if (end <= this.facts.logStartOffset || !isIndexed) continue
+      const start = yield* inFile(segment.path, segment.findEndOffset())
+      const mayEndInDamage = start < end && end <= gaps.trustedTo && !segment.indexesFit
       segment.closeFile()
-      if (from === to || (from < to && gaps.explains({ from, to }, mayEndInDamage))) continue
-      holes.push({ from: segment.baseOffset, to })
-      if (this.#wasIndexed(segment, { from, to })) this.damage.prove({ from, to })
+      if (start === end || (start < end && gaps.explains({ start, end }, mayEndInDamage))) continue
+      holes.push({ start: segment.baseOffset, end })
+      if (this.#wasIndexed(segment, { start, end })) this.damage.prove({ start, end })
     }
     return holes
   }
 
   /** Returns whether an index file has an entry in the gap behind `segment`, which compaction would not have left. */
-  #wasIndexed({ baseOffset }: Segment, { from, to }: SegmentGap): boolean {
+  #wasIndexed({ baseOffset }: Segment, { start, end }: Offsets): boolean {
     const files = this.#files
     return files.offsets(TIME_INDEX_SUFFIX).some((base) => {
-      if (base < baseOffset || base >= to || isHalfRemoved(files, base)) return false
+      if (base < baseOffset || base >= end || isHalfRemoved(files, base)) return false
       const { offsetIndex, timeIndex } = storedIndexes(files.disk, files.dir, base)
       return [offsetIndex, timeIndex].some(
-        (index) => index.count > 0 && from <= index.last().offset && index.last().offset < to,
+        (index) => index.count > 0 && start <= index.last().offset && index.last().offset < end,
       )
     })
   }
 
   /** Returns the segments of a damaged range, and those whose transaction indexes may have been built without it. */
-  #affectedBy({ from, to }: SegmentGap): Segment[] {
-    const trusted = this.#snapshots.find((offset) => offset >= to && this.#files.has(offset, LOG_SUFFIX)) ?? NONE
-    return this.parts.segments.from(from).filter(({ baseOffset }) => baseOffset < trusted)
+  #affectedBy({ start, end }: Offsets): Segment[] {
+    const trusted = this.#snapshots.find((offset) => offset >= end && this.#files.has(offset, LOG_SUFFIX)) ?? NONE
+    return this.parts.segments.from(start).filter(({ baseOffset }) => baseOffset < trusted)
   }
 
   /** Suspects the segments that are back from before a truncation. */
@@ -309,7 +309,7 @@ export class Survey {
 
   /** The log start offset by the checkpoints. The first segment may begin later. */
   get checkpointedStart(): number {
-    return Math.max(this.facts.logStartOffset, this.remoteRange?.from ?? 0)
+    return Math.max(this.facts.logStartOffset, this.remoteRange?.start ?? 0)
   }
 
   get logStartOffset(): number {
@@ -321,9 +321,9 @@ export class Survey {
   get emptyAt(): number {
     const { remoteRange, facts } = this
     // An unknown range may only mean that the checkpoint has an outdated start.
-    const isTiered = this.mark?.isTiered || Number.isFinite(remoteRange?.to)
+    const isTiered = this.mark?.isTiered || Number.isFinite(remoteRange?.end)
     const marked = !isTiered && facts.lastWriter === 'us' ? this.#formerStart : 0
-    const remoteEnd = remoteRange && this.#snapshots.includes(remoteRange.to) ? remoteRange.to : 0
+    const remoteEnd = remoteRange && this.#snapshots.includes(remoteRange.end) ? remoteRange.end : 0
     return Math.max(this.checkpointedStart, marked, remoteEnd)
   }
 
@@ -356,7 +356,7 @@ export class Survey {
       const valid = { endPosition: tail.from, endOffset: tail.start }
       const hasLostRecords = Math.max(tail.start, this.checkpointedStart) < tail.end
       if (index < lastFilled && !(hasLostRecords && this.#endsLog(segment, valid, lastFilled - index))) continue
-      const wasStored = tail.start < this.facts.recoveryPoint || this.listed.some(({ to }) => to > tail.start)
+      const wasStored = tail.start < this.facts.recoveryPoint || this.listed.some(({ end }) => end > tail.start)
       if (wasStored || segment === this.madeUp) return undefined
       return { torn: segment, valid, later: this.unflushed.slice(index + 1) }
     }

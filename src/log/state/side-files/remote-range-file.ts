@@ -1,12 +1,13 @@
-import type { GapList, SegmentGap } from '../../../../protocol/checkpoint/segment-gaps.ts'
+import type { GapList } from '../../../../protocol/checkpoint/segment-gaps.ts'
+import type { Offsets } from '../../../../protocol/offsets.ts'
 import { SIDE_FILES } from '../../file-names.ts'
 import { type LogHome, SideFile } from '../../files/side-file.ts'
 
 /** The offsets from the log start offset to the local log start offset. */
-export type RemoteRange = SegmentGap
+export type RemoteRange = Offsets
 
 /** Whatever lies below the first segment may be in the store. */
-export const UNKNOWN_RANGE: RemoteRange = { from: 0, to: Number.POSITIVE_INFINITY }
+export const UNKNOWN_RANGE: RemoteRange = { start: 0, end: Number.POSITIVE_INFINITY }
 
 /**
  * Keeps the offsets that only tiered storage holds. A start that damage has raised would delete records from the store,
@@ -25,7 +26,7 @@ export class RemoteRangeFile {
   /** Returns undefined if there is no such file. */
   read(names: ReadonlySet<string>): RemoteRange | undefined {
     const [range, copy] = this.#file.read(names)?.gaps ?? []
-    if (range !== undefined && range.from === copy?.from && range.to === copy.to) return range
+    if (range !== undefined && range.start === copy?.start && range.end === copy.end) return range
     return this.#file.exists ? UNKNOWN_RANGE : undefined
   }
 

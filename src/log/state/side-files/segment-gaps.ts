@@ -1,4 +1,5 @@
-import type { GapList, SegmentGap } from '../../../../protocol/checkpoint/segment-gaps.ts'
+import type { GapList } from '../../../../protocol/checkpoint/segment-gaps.ts'
+import type { Offsets } from '../../../../protocol/offsets.ts'
 import { SIDE_FILES } from '../../file-names.ts'
 import { type LogHome, SideFile } from '../../files/side-file.ts'
 import type { Segment } from '../../segment/segment.ts'
@@ -30,8 +31,8 @@ export class SegmentGaps {
   /** The sizes of the segments that the file has named at the start, by base offset. */
   #named: ReadonlyMap<number, number> | undefined
   #namesSegments = false
-  #legal: readonly SegmentGap[] = []
-  #trusted: SegmentGap[] | undefined
+  #legal: readonly Offsets[] = []
+  #trusted: Offsets[] | undefined
   #compactedTo = 0
   #isUnsaved = false
 
@@ -45,11 +46,11 @@ export class SegmentGaps {
   load(names: ReadonlySet<string>): boolean {
     const list = this.#file.read(names)
     const entries = list?.gaps ?? []
-    this.#legal = entries.filter(({ from, to }) => from < to)
-    this.#compactedTo = entries.find(({ from, to }) => from === to)?.to ?? 0
-    const named = entries.filter(({ from, to }) => from > to)
+    this.#legal = entries.filter(({ start, end }) => start < end)
+    this.#compactedTo = entries.find(({ start, end }) => start === end)?.end ?? 0
+    const named = entries.filter(({ start, end }) => start > end)
     this.#namesSegments = named.length > 0
-    if (this.#namesSegments) this.#named = new Map(named.map(({ from, to }) => [to, from - to - 1]))
+    if (this.#namesSegments) this.#named = new Map(named.map(({ start, end }) => [end, start - end - 1]))
     return list?.isVerified ?? false
   }
 
@@ -103,9 +104,9 @@ export class SegmentGaps {
   }
 
   /** Returns whether a gap is legal, rather than a hole. A gap behind invalid bytes must be listed. */
-  explains(gap: SegmentGap, hasInvalidBytes: boolean): boolean {
+  explains(gap: Offsets, hasInvalidBytes: boolean): boolean {
     if (this.has(gap)) return true
-    if (hasInvalidBytes || gap.to > this.trustedTo) return false
+    if (hasInvalidBytes || gap.end > this.trustedTo) return false
     this.#trusted ??= []
     this.#trusted.push(gap)
     this.allow(gap)
@@ -113,14 +114,14 @@ export class SegmentGaps {
   }
 
   /** Returns the gaps that only `trustedTo` has made legal. */
-  endTrust(): readonly SegmentGap[] {
+  endTrust(): readonly Offsets[] {
     const trusted = this.#trusted ?? []
     this.trustedTo = 0
     this.#trusted = undefined
     return trusted
   }
 
-  has(gap: SegmentGap): boolean {
+  has(gap: Offsets): boolean {
     return this.#legal.some((legal) => covers(legal, gap))
   }
 
@@ -129,23 +130,23 @@ export class SegmentGaps {
     return this.#legal.length === 0 && this.doubtedTo === 0 && !this.wasCompacted
   }
 
-  /** Returns whether a listed gap begins at or above `offset`, and ends by `end`. */
-  hasFrom(offset: number, end = Number.POSITIVE_INFINITY): boolean {
-    return this.#legal.some(({ from, to }) => from >= offset && to <= end)
+  /** Returns whether a listed gap begins at or above `offset`, and ends by `limit`. */
+  hasFrom(offset: number, limit = Number.POSITIVE_INFINITY): boolean {
+    return this.#legal.some(({ start, end }) => start >= offset && end <= limit)
   }
 
-  overlapping(range: SegmentGap): SegmentGap[] {
-    return this.#legal.filter(({ from, to }) => from < range.to && range.from < to)
+  overlapping(range: Offsets): Offsets[] {
+    return this.#legal.filter(({ start, end }) => start < range.end && range.start < end)
   }
 
   /** Removes a gap that `overlapping` has returned. */
-  forget(gap: SegmentGap): void {
+  forget(gap: Offsets): void {
     this.#legal = this.#legal.filter((legal) => legal !== gap)
     this.#isUnsaved = true
   }
 
   /** Notes a gap that compaction has left. The next call to `save` writes it to the file. */
-  allow(gap: SegmentGap): void {
+  allow(gap: Offsets): void {
     if (this.has(gap)) return
     this.#legal = [...this.#legal.filter((legal) => !covers(gap, legal)), gap]
     this.#namesSegments = true
@@ -164,7 +165,7 @@ export class SegmentGaps {
    * offsets were lost later, a stale entry would make the loss look like compaction.
    */
   truncateEnd(endOffset: number): void {
-    const isKept = ({ to }: SegmentGap) => to <= endOffset
+    const isKept = ({ end }: Offsets) => end <= endOffset
     if (this.#legal.every(isKept)) return
     this.#legal = this.#legal.filter(isKept)
     this.saveNow()
@@ -187,9 +188,9 @@ export class SegmentGaps {
     if (!this.#isUnsaved) return false
     this.#isUnsaved = false
     const segments = this.#segments
-    const isNeeded = ({ from, to }: SegmentGap) =>
-      from >= segments.active.baseOffset || (segments.holding(to)?.baseOffset ?? -1) > from
-    const last = this.#legal.findLast(({ to }) => to <= endOffset)
+    const isNeeded = ({ start, end }: Offsets) =>
+      start >= segments.active.baseOffset || (segments.holding(end)?.baseOffset ?? -1) > start
+    const last = this.#legal.findLast(({ end }) => end <= endOffset)
     this.#legal = this.#legal.filter((gap) => isNeeded(gap) || gap === last)
     return this.#file.save(this.#listToSave())
   }
@@ -200,13 +201,13 @@ export class SegmentGaps {
   }
 
   get #list(): GapList {
-    const end = this.#compactedTo > 0 ? [{ from: this.#compactedTo, to: this.#compactedTo }] : []
+    const compacted = this.#compactedTo > 0 ? [{ start: this.#compactedTo, end: this.#compactedTo }] : []
     const named = (this.#namesSegments ? this.#segments.all : []).map((one) => ({
-      from: one.baseOffset + (one === this.#segments.active ? 0 : one.sizeBytes) + 1,
-      to: one.baseOffset,
+      start: one.baseOffset + (one === this.#segments.active ? 0 : one.sizeBytes) + 1,
+      end: one.baseOffset,
     }))
-    return { gaps: [...this.#legal, ...end, ...named], isVerified: this.doubtedTo === 0 }
+    return { gaps: [...this.#legal, ...compacted, ...named], isVerified: this.doubtedTo === 0 }
   }
 }
 
-const covers = (outer: SegmentGap, inner: SegmentGap): boolean => outer.from <= inner.from && inner.to <= outer.to
+const covers = (outer: Offsets, inner: Offsets): boolean => outer.start <= inner.start && inner.end <= outer.end

@@ -1,4 +1,5 @@
-import type { GapList, SegmentGap } from '../../../../protocol/checkpoint/segment-gaps.ts'
+import type { GapList } from '../../../../protocol/checkpoint/segment-gaps.ts'
+import type { Offsets } from '../../../../protocol/offsets.ts'
 import { SIDE_FILES } from '../../file-names.ts'
 import { type LogHome, SideFile } from '../../files/side-file.ts'
 
@@ -11,7 +12,7 @@ const MAX_GAPS = 100
 export class UncheckedGaps {
   readonly #home: LogHome
   readonly #file: SideFile<GapList>
-  #gaps: readonly SegmentGap[] = []
+  #gaps: readonly Offsets[] = []
   #isSaved = true
 
   constructor(home: LogHome) {
@@ -28,19 +29,19 @@ export class UncheckedGaps {
   }
 
   /** Returns the gaps that end after `offset`, in ascending order. */
-  after(offset: number): SegmentGap[] {
+  after(offset: number): Offsets[] {
     if (this.#gaps.length > 0 && this.#file.exists && !this.#home.disk.exists(this.path)) this.#set([])
-    return this.#gaps.filter(({ to }) => to > offset)
+    return this.#gaps.filter(({ end }) => end > offset)
   }
 
   /** Call it before the gaps are saved as legal, so that no crash ends the doubt. Beyond the limit, the last ones merge. */
-  add(gaps: readonly SegmentGap[]): void {
+  add(gaps: readonly Offsets[]): void {
     if (gaps.length === 0) return
-    const merged: { from: number; to: number }[] = []
-    for (const { from, to } of [...this.after(0), ...gaps].sort((one, other) => one.from - other.from)) {
+    const merged: { start: number; end: number }[] = []
+    for (const { start, end } of [...this.after(0), ...gaps].sort((one, other) => one.start - other.start)) {
       const last = merged.at(-1)
-      if (last && (from <= last.to || merged.length === MAX_GAPS)) last.to = Math.max(last.to, to)
-      else merged.push({ from, to })
+      if (last && (start <= last.end || merged.length === MAX_GAPS)) last.end = Math.max(last.end, end)
+      else merged.push({ start, end })
     }
     this.#set(merged)
   }
@@ -51,7 +52,7 @@ export class UncheckedGaps {
     return this.#isSaved
   }
 
-  #set(gaps: readonly SegmentGap[]): void {
+  #set(gaps: readonly Offsets[]): void {
     this.#gaps = gaps
     const list = gaps.length > 0 ? { gaps, isVerified: true } : undefined
     this.#file.saveNow(list)

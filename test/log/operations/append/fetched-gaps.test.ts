@@ -8,7 +8,7 @@ const recordsAt = (offsets: readonly number[]): Buffer =>
 
 const storedGaps = (w: LogWorld): string =>
   decodeGapList(w.file(SIDE_FILES.gaps.name).toString())
-    .gaps.flatMap(({ from, to }) => (from < to ? `${from}-${to}` : []))
+    .gaps.flatMap(({ start, end }) => (start < end ? `${start}-${end}` : []))
     .join()
 
 /** Returns an empty log that has listed the gap from 3 to 6 for a leader whose records never came. */

@@ -34,11 +34,11 @@ async function troubledLog(): Promise<LogWorld> {
   flipBit(w.disk, segmentFile(DIR, 8, '.log'), 190)
   const log = w.open({ ...CLOSED, recoveryPoint: END + 2, highWatermark: END + 2 })
   await log.repair.examineBelow(END)
-  log.damage.unchecked.add([{ from: 16, to: 20 }])
+  log.damage.unchecked.add([{ start: 16, end: 20 }])
   log.damage.noteUnanswered([2, 3])
   log.damage.losses.noteLeading(END)
   await log.close()
-  new RemoteRangeFile({ disk: w.disk, dir: DIR, isClosed: false }).write({ from: 0, to: 4 })
+  new RemoteRangeFile({ disk: w.disk, dir: DIR, isClosed: false }).write({ start: 0, end: 4 })
   return w
 }
 

@@ -291,7 +291,7 @@ t.test('a compacted segment that an interrupted truncation leaves at the end kee
     w.disk.tamper(fileOf(8), Buffer.concat([bytes.subarray(0, 200), bytes.subarray(300)]))
     w.disk.tamper(
       `${DIR}/segment-gap-checkpoint`,
-      Buffer.from(SIDE_FILES.gaps.encode({ gaps: [{ from: 12, to: 12 }], isVerified: true })),
+      Buffer.from(SIDE_FILES.gaps.encode({ gaps: [{ start: 12, end: 12 }], isVerified: true })),
     )
     w.disk.lose(fileOf(12))
     if (witness === 'compaction') w.disk.lose(segmentFile(DIR, 12, '.snapshot'))
@@ -305,7 +305,7 @@ t.test('a snapshot exposes a raised base offset of the last batch, also below th
   const bytes = Buffer.from(w.disk.peek(fileOf(8)))
   bytes.writeBigInt64BE(27n, 300)
   w.disk.tamper(fileOf(8), bytes)
-  const gaps = SIDE_FILES.gaps.encode({ gaps: [{ from: 100, to: 100 }], isVerified: true })
+  const gaps = SIDE_FILES.gaps.encode({ gaps: [{ start: 100, end: 100 }], isVerified: true })
   w.disk.tamper(`${DIR}/segment-gap-checkpoint`, Buffer.from(gaps))
   w.disk.lose(fileOf(12))
   t.ok(w.open({ clean: false, lastWriter: 'us', compactedTo: 100 }).logEndOffset <= 12)
