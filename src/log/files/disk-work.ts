@@ -193,3 +193,12 @@ export class DiskWorker {
 }
 
 const mayGoOn = (job: Job): boolean => job.isWanted?.(job.lastStep) !== false
+
+export function syncFileNow(disk: Disk, path: string): void {
+  const file = disk.open(path)
+  try {
+    file.sync()
+  } finally {
+    file.close()
+  }
+}

@@ -13,7 +13,6 @@ import {
   TIME_INDEX_SUFFIX,
   TXN_INDEX_SUFFIX,
 } from '../file-names.ts'
-import { unmarkCut } from '../files/cut-mark.ts'
 import {
   findBatch,
   type LocatedBatch,
@@ -604,9 +603,6 @@ export class Segment {
     this.#cutDirs = [...(this.#cutDirs ?? []), ...dirs]
   }
 
-  /** True if the log's directory has the mark of a cut, which the next `syncCut` removes. */
-  hasCutMark = false
-
   get hasUnsyncedCut(): boolean {
     return this.#isCutUnsynced || this.#cutDirs !== undefined
   }
@@ -626,8 +622,6 @@ export class Segment {
     if (this.#cutDirs) for (const dir of this.#unsyncedDirs()) this.#disk.syncDir(dir)
     if (this.#isCutUnsynced) this.#files.use(this.path, (file) => file.sync())
     this.#isCutUnsynced = false
-    if (this.hasCutMark) unmarkCut(this.#disk, this.#dir)
-    this.hasCutMark = false
   }
 
   async syncCutAsync(): Promise<void> {

@@ -116,6 +116,13 @@ export class SetAside {
     return [...this.#byLogDir.values()].flatMap((entries) => [...entries])
   }
 
+  /** Returns the directories of the entries that the log in `partitionDir` has left. */
+  dirsOf(partitionDir: string): string[] {
+    const { topic, partition } = parseDirName(path.basename(partitionDir))!
+    const isOwn = (one: SetAsideEntry) => one.partition === partition && one.topic === topic.slice(0, MAX_TOPIC_LENGTH)
+    return [...this.load(path.dirname(partitionDir))].filter(isOwn).map(({ dir }) => dir)
+  }
+
   /**
    * Saves files of the log in `partitionDir`, in the given order, and logs one line. The caller then removes
    * whatever is left of them: on a full disk, files may be neither moved nor copied.

@@ -3,6 +3,7 @@
 import type { EpochEntry } from '../../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
 import { DiskError, isDiskFull } from '../../../base/disk.ts'
 import { FILE_CHANGES, takeMark } from '../../changes.ts'
+import { syncFileNow } from '../../files/disk-work.ts'
 import type { LogState } from '../../state/log-state.ts'
 import type { RemoteRange } from '../../state/side-files/remote-range-file.ts'
 
@@ -78,14 +79,7 @@ export function prepareOffload(log: LogState, logStartOffset: number, offset: nu
 function syncSnapshot(log: LogState, offset: number): void {
   const { snapshots } = log.producers
   const { disk } = log.environment
-  if (disk.exists(snapshots.path(offset))) {
-    const file = disk.open(snapshots.path(offset))
-    try {
-      file.sync()
-    } finally {
-      file.close()
-    }
-  }
+  if (disk.exists(snapshots.path(offset))) syncFileNow(disk, snapshots.path(offset))
 }
 
 /** Writes the history into a log that has no segment at the moment. */

@@ -80,7 +80,6 @@ export class LogTruncator {
     if (gone.length > 0 && cut.position < last.sizeBytes) last.syncCut()
     if (cut.position < last.sizeBytes) log.ownSegments?.beforeEnd(log.dir, last, cut.position)
     last.truncate(cut, environment.clock.wallMs(), copy)
-    last.hasCutMark = true
     // Lower checkpoints of committed offsets must not reach the disk before the cut.
     if (isCommitted) last.syncCut()
     if (producers === undefined) log.producers.rewindTo(cut.endOffset)
@@ -142,7 +141,6 @@ export class LogTruncator {
     this.#markFirst(offset)
     this.#roller.addSegment(offset)
     log.segments.active.cutNames(asideDirs)
-    log.segments.active.hasCutMark = true
     if (mustSync) log.segments.active.syncCut()
     log.producers.loadSnapshot(offset, offset)
     log.logStartOffset = history?.logStartOffset ?? offset

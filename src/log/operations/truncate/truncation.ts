@@ -4,6 +4,7 @@ import { ALL_CHANGES } from '../../changes.ts'
 import { DELETED_SUFFIX } from '../../file-names.ts'
 import { isBadBlock } from '../../files/bad-blocks.ts'
 import { copyRange } from '../../files/copy-range.ts'
+import { unmarkCut } from '../../files/cut-mark.ts'
 import { call, type DiskWork, reads, runAtOnce } from '../../files/disk-work.ts'
 import type { Segment, SegmentCut } from '../../segment/segment.ts'
 import type { SetAsideReason } from '../../shared/set-aside.ts'
@@ -223,6 +224,7 @@ export class LogTruncation {
     const { active } = this.#log.segments
     if (active.hasUnsyncedCut) yield* this.#sync(active, () => active.syncCutAsync())
     active.syncCut()
+    if (this.#hasCut) unmarkCut(this.#log.environment.disk, this.#log.dir)
   }
 
   /** Finds the place of the cut. Unless the log's producer state can be rewound, replays `producers` up to there. */

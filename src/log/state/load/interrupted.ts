@@ -12,7 +12,6 @@ import {
   TXN_INDEX_SUFFIX,
 } from '../../file-names.ts'
 import { SalvagingFile } from '../../files/bad-blocks.ts'
-import { CUT_MARK_SUFFIX } from '../../files/cut-mark.ts'
 import { runSync } from '../../files/disk-reader.ts'
 import { scanSegment } from '../../segment/scan-segment.ts'
 import { type LogFiles, nameOf } from './log-files.ts'
@@ -21,7 +20,6 @@ const SWAP_LOG_SUFFIX = LOG_SUFFIX + SWAP_SUFFIX
 const isSwapLog = (name: string): boolean => name.endsWith(SWAP_LOG_SUFFIX)
 
 export function finishInterrupted(files: LogFiles, logger: Logger): void {
-  if (files.has(0, CUT_MARK_SUFFIX)) files.syncEnd()
   finishSalvage(files)
   finishSwapNames(files)
   finishReplacements(files, logger)

@@ -1,5 +1,6 @@
 import { assert } from '../../../base/assert.ts'
 import { LOG_SUFFIX, OFFSET_INDEX_SUFFIX, PARTITION_METADATA_FILE, SEGMENT_SUFFIXES } from '../../file-names.ts'
+import { CUT_MARK_SUFFIX, syncMarkedCut } from '../../files/cut-mark.ts'
 import type { FilesReading } from '../../files/disk-reader.ts'
 import type { LogHome } from '../../files/side-file.ts'
 import type { Segment } from '../../segment/segment.ts'
@@ -71,9 +72,11 @@ export interface LoadedLog {
  * file reads that recovery needs instead of performing them, so that the caller can load several logs concurrently.
  */
 export function* loadLog(options: LoadOptions): FilesReading<LoadedLog> {
-  const { disk, logger } = options.environment
+  const { disk, logger, setAside } = options.environment
   const files = new LogFiles(disk, options.dir, { isNew: options.isNew })
   if (files.names.size === 0) disk.makeDir(options.dir)
+  if (files.has(0, CUT_MARK_SUFFIX))
+    syncMarkedCut(disk, files.dir, setAside.dirsOf(files.dir), files.offsets(LOG_SUFFIX).at(-1))
   finishInterrupted(files, logger)
   const loader = new Loader(options, files, yield* Survey.of(files, options))
   loader.removeStrays()

@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { type Disk, DiskError } from '../../../base/disk.ts'
 import { fileIn } from '../../../base/file-in.ts'
-import { LOG_SUFFIX, offsetOfFile, offsetsOfFiles, segmentFile } from '../../file-names.ts'
+import { offsetOfFile, offsetsOfFiles, segmentFile } from '../../file-names.ts'
 
 export const nameOf = (baseOffset: number, suffix: string): string => path.basename(segmentFile('', baseOffset, suffix))
 
@@ -57,20 +57,6 @@ export class LogFiles {
 
   pathOf(name: string): string {
     return fileIn(this.dir, this.#origins.get(name) ?? name)
-  }
-
-  /** Syncs the names of the files, and the last segment. */
-  syncEnd(): void {
-    if (this.#isDryRun) return
-    this.disk.syncDir(this.dir)
-    const last = this.offsets(LOG_SUFFIX).at(-1)
-    if (last === undefined) return
-    const file = this.disk.open(segmentFile(this.dir, last, LOG_SUFFIX))
-    try {
-      file.sync()
-    } finally {
-      file.close()
-    }
   }
 
   remove(name: string): void {

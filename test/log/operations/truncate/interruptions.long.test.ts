@@ -1,7 +1,7 @@
 import t from 'tap'
 import { batches } from '../../../../protocol/records/batch.ts'
 import type { MemoryDisk } from '../../../../src/testing/memory-disk.ts'
-import { batch, DIR, LogWorld } from '../../world.ts'
+import { batch, DIR, LogWorld, threeSegments } from '../../world.ts'
 
 const [END, CUT] = [40, 1]
 
@@ -66,6 +66,21 @@ t.test('a kill or a power failure before any disk operation of a truncation leav
     })
     t.same(flaws, [], kind)
   }
+})
+
+t.test('the segments that a cut has set aside outlast a kill, a start and then a power failure', async (t) => {
+  const w = await threeSegments()
+  w.log.highWatermark = 0
+  const disks: MemoryDisk[] = []
+  w.disk.observer = () => disks.push(w.disk.copy())
+  await w.log.truncate({ kind: 'cut', to: 3 }, { keepAs: 'diverged' })
+  const stored = disks.map((disk) => {
+    disk.crash('written')
+    new LogWorld({}, { disk }).log.abandon()
+    disk.crash('synced')
+    return new Set(disk.paths().flatMap((path) => /\d+\.log$/.exec(path) ?? [])).size
+  })
+  t.same([...new Set(stored)], [3])
 })
 
 t.test('a cut that a start has seen after a kill is not undone by a later power failure', async (t) => {
