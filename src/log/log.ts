@@ -37,7 +37,7 @@ import type { Verification } from './state/producers/verifications.ts'
 import type { Purge } from './state/purge.ts'
 import { Roller } from './state/roll.ts'
 import type { EpochEnd, LeaderEpochs } from './state/side-files/leader-epochs.ts'
-import type { TopicConfig } from './topic-config.ts'
+import { isCompacted, type TopicConfig } from './topic-config.ts'
 
 export type { AppendInfo, LeaderAppend } from './operations/append/append.ts'
 export type { FetchSlice, FoundRecord, ReadOptions } from './operations/read/log-read.ts'
@@ -220,6 +220,8 @@ export class Log {
     const wasTiered = this.#state.isTiered
     this.#state.config = config
     this.#hasTopicConfig = true
+    this.#state.gaps.setCompacted(isCompacted(config))
+    this.#saveGaps()
     this.#state.isTiered = config['remote.storage.enable'] && writerOf(this.topic) !== 'internal'
     // If remote-range-checkpoint is lost, only the entry for its start offset shows that a log is tiered.
     if (this.#state.isTiered && !wasTiered) this.#logStartSaved = this.#onLogStart?.()

@@ -78,11 +78,15 @@ function lacksLatestEpochs({ epochs, segments, truncated }: LogParts, end: numbe
   return lastTwo.length === 2 && !lastTwo.includes(false)
 }
 
-/** Returns whether the batches and the checkpoint of the recovery point agree on an epoch, and the cache has another. */
+/**
+ * Returns whether the batches and the checkpoint of the recovery point both contradict the cache. Compaction may have
+ * removed the batches of the very epoch that the checkpoint names.
+ */
 function isOutvoted(parts: LogParts, { recoveryPoint, syncedEpoch }: LogFacts): boolean {
   if (syncedEpoch === undefined || parts.epochs.agrees(syncedEpoch, recoveryPoint - 1)) return false
   const stored = runFilesSync(parts.environment.files, readEpochs(parts))
-  return stored.findLast(({ startOffset }) => startOffset < recoveryPoint)?.epoch === syncedEpoch
+  const last = stored.findLast(({ startOffset }) => startOffset < recoveryPoint)?.epoch ?? NO_LEADER_EPOCH
+  return last === syncedEpoch || (parts.epochs.epochAt(recoveryPoint - 1)! < last && last < syncedEpoch)
 }
 
 /**

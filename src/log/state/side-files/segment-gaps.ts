@@ -49,8 +49,9 @@ export class SegmentGaps {
     this.#legal = entries.filter(({ start, end }) => start < end)
     this.#compactedTo = entries.find(({ start, end }) => start === end)?.end ?? 0
     const named = entries.filter(({ start, end }) => start > end)
-    this.#namesSegments = named.length > 0
-    if (this.#namesSegments) this.#named = new Map(named.map(({ start, end }) => [end, start - end - 1]))
+    // The topic's settings are not known yet, and a list without names would pass for current at any later time.
+    this.#namesSegments = named.length > 0 || (!list?.isVerified && this.#segments.count > 1)
+    if (named.length > 0) this.#named = new Map(named.map(({ start, end }) => [end, start - end - 1]))
     return list?.isVerified ?? false
   }
 
@@ -84,6 +85,11 @@ export class SegmentGaps {
   /** The base offset of the segment that was active when the file was written. */
   get lastNamedBase(): number {
     return [...(this.#named?.keys() ?? [])].at(-1) ?? 0
+  }
+
+  /** Follows the topic's cleanup policy. */
+  setCompacted(isCompacted: boolean): void {
+    if (isCompacted !== this.#namesSegments && this.#segments.count > 1) this.segmentsChanged(isCompacted)
   }
 
   /** Call it when a segment begins or is replaced. The file exists after the next `save`, even without gaps. */

@@ -296,6 +296,26 @@ t.test('checkpoints that were copied before or after the segments make no gap a 
   }
 })
 
+t.test('nor does the list that has replaced a lost one, or that is from before the topic was compacted', async (t) => {
+  for (const wasLost of [true, false]) {
+    const w = await filled('abxcdxefxg')
+    await w.log.close()
+    w.disk.remove(GAP_LIST)
+    const log = w.open({ clean: true })
+    if (!wasLost) {
+      log.config = { ...w.config, 'cleanup.policy': ['delete'] }
+      await log.flush()
+      t.notMatch(w.disk.peek(GAP_LIST).toString(), /^901 0$/m, 'the list of another topic names no segments')
+      log.config = w.config
+    }
+    log.highWatermark = 10
+    await log.flush()
+    const earlier = w.disk.peek(GAP_LIST)
+    await compact(w)
+    t.strictSame(servedWith(w.disk, earlier, { recoveryPoint: 9 }), [0, 1, 3, 4, 6, 7, 8, 9])
+  }
+})
+
 t.test('nor does a list from before a follower has fetched across a gap', async (t) => {
   const w = await filled('abcdef')
   const earlier = w.disk.peek(GAP_LIST)
@@ -350,3 +370,23 @@ t.test('a list of gaps from before a compaction that a stop has interrupted make
     t.equal(servedWith(w.disk, w.disk.peek(GAP_LIST), stop), 'damage', 'a cut beside the right list')
   }
 })
+
+t.test(
+  'an outdated list of leader epochs changes no batch, although compaction has removed the synced epoch',
+  async (t) => {
+    const w = new LogWorld()
+    for (const [baseOffset, leaderEpoch] of [
+      [0, 6],
+      [22, 7],
+      [29, 9],
+    ] as const)
+      w.log.appendAsFollower(batch({ baseOffset, leaderEpoch }), { leaderEpoch })
+    await w.log.flush()
+    w.disk.replaceFile(`${DIR}/leader-epoch-checkpoint`, '0\n1\n6 0\n')
+    const log = w.reopenUnclean({ recoveryPoint: 26, syncedEpoch: 9 })
+    t.same(
+      log.epochs.entries.map(({ epoch }) => epoch),
+      [6, 7, 9],
+    )
+  },
+)
