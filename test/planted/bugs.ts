@@ -203,6 +203,26 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     patches: [{ file: 'src/log/operations/repair/repair.ts', find: '.run(confirm)', replace: '.run()' }],
   },
   {
+    name: 'half-copied-log-is-served',
+    breaks: 'a copy that is given up halfway brings no deleted key back',
+    tests: ['test/replica/repair/compacted-repairs.test.ts'],
+    patches: [
+      { file: 'src/log/state/damage/log-damage.ts', find: '[...this.#ranges, HALF_COPIED]', replace: 'this.#ranges' },
+    ],
+  },
+  {
+    name: 'lost-segment-passes-for-compaction',
+    breaks: 'a gap between segments that the list of gaps lacks is damage',
+    tests: ['test/log/state/load/holes.long.test.ts'],
+    patches: [
+      {
+        file: 'src/log/state/side-files/segment-gaps.ts',
+        find: 'gap.end > this.trustedTo',
+        replace: '!this.wasCompacted',
+      },
+    ],
+  },
+  {
     name: 'damage-read-as-segment-end',
     breaks: 'a reader gets an error at damage, and is not led on to the next segment',
     simulatorFlags: ['--disk-damage'],

@@ -49,7 +49,9 @@ export function logsOfRunningNode(
     if (parsed?.kind !== 'log' || !isWanted(parsed)) return []
     const dir = join(logDir, name)
     const damage = () =>
-      (peekSideFile(disk, dir, SIDE_FILES.damage)?.gaps ?? []).map((range) => ({ ...range, file: dir, isKnown: true }))
+      (peekSideFile(disk, dir, SIDE_FILES.damage)?.gaps ?? [])
+        .filter(({ end }) => end > 0)
+        .map((range) => ({ ...range, file: dir, isKnown: true }))
     const giveUp = async (ranges: readonly Offsets[]): Promise<void> => {
       const request = new AcceptedLoss(disk, dir)
       request.write(ranges)

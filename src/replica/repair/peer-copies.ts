@@ -87,10 +87,11 @@ export class PeerCopies implements CopySource {
 
   /** A gap counts as a part if the copy of a reference was given up halfway. */
   async #hasPartOf({ start, end, mayBeCompacted }: DamagedRange, takesGaps: boolean): Promise<boolean> {
+    const needsRecords = mayBeCompacted && this.#lacking.size === 0 && !this.#partition.log.damage.isHalfCopied
     this.#takesGaps = takesGaps
     for (let offset = start; offset < end;) {
       const { isMissing, batches, next } = await this.read(offset, end)
-      if (mayBeCompacted && this.#lacking.size === 0 ? batches.length > 0 : !isMissing) return true
+      if (needsRecords ? batches.length > 0 : !isMissing) return true
       offset = next
     }
     return false

@@ -116,7 +116,7 @@ export class Repairs {
 
   #acceptGaps({ damage, config, compactedTo, dir, repair }: Log, isConfirmed: boolean): void {
     const gap = damage.ranges.find(({ mayBeCompacted }) => mayBeCompacted)
-    if (gap === undefined) return
+    if (gap === undefined || damage.isHalfCopied) return
     const level = isCompacted(config) || compactedTo !== undefined ? 'info' : 'warn'
     const message = isConfirmed
       ? 'no replica has records in the unlisted gaps of a log; they count as the work of compaction'
@@ -232,8 +232,9 @@ export class Repairs {
   async #withoutCopy(partition: Partition, job: Job, copies: PeerCopies | undefined): Promise<void> {
     const { log, leader, replicas } = partition
     if (log.isClosed) return
+    const { isHalfCopied } = log.damage
     // A replica that is far behind has records in nearly every gap of compaction, so they prove no loss.
-    if (copies?.passedOver.size && (job.lacking.size > 0 || !log.damage.ranges.every(isDoubtful)))
+    if (copies?.passedOver.size && (isHalfCopied || job.lacking.size > 0 || !log.damage.ranges.every(isDoubtful)))
       return this.#withoutReference(partition, job, copies)
     const answered = copies?.answered ?? []
     const absent = replicas.length - 1 - answered.length
@@ -241,9 +242,15 @@ export class Repairs {
     const isUsual = isCompacted(log.config) || log.compactedTo !== undefined
     const isConfirmed = answered.length > 0 && !copies?.passedOver.size
     if (leader !== NO_LEADER && (absent === 0 || (isUsual && !copies?.silent.size))) this.#acceptGaps(log, isConfirmed)
-    if (log.damage.ranges.every(({ mayBeCompacted }) => mayBeCompacted && (isUsual || absent === 0))) return
+    const isAcceptable = ({ mayBeCompacted }: DamagedRange) => mayBeCompacted && (isUsual || absent === 0)
+    if (!isHalfCopied && log.damage.ranges.every(isAcceptable)) return
     this.#noteUnanswered(partition, answered)
     if (absent > 0) return this.#report(partition, job, `no replica that answers has them; waiting for ${absent} more`)
+    return this.#awaitOperator(partition, job)
+  }
+
+  async #awaitOperator(partition: Partition, job: Job): Promise<void> {
+    const { log } = partition
     const accepted = new AcceptedLoss(this.#options.disk, log.dir)
     if (accepted.exists) return this.#giveUp(partition, accepted)
     // Git or a copy damages many partitions at once.
@@ -298,7 +305,7 @@ export class Repairs {
   #noteUnanswered(partition: Partition, answered: readonly number[]): void {
     const { damage, isClosed } = partition.log
     const others = this.#options.peers?.othersOf(partition) ?? []
-    if (!isClosed && damage.ranges.some(({ mayBeCompacted }) => !mayBeCompacted))
+    if (!isClosed && (damage.isHalfCopied || damage.ranges.some(({ mayBeCompacted }) => !mayBeCompacted)))
       damage.noteUnanswered(
         partition.replicas.length === 1 ? partition.replicas : others.filter((id) => !answered.includes(id)),
       )

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { ErrorCode } from '../../../protocol/errors.ts'
+import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { batches } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
@@ -267,6 +267,53 @@ t.test('a gap in doubt is not filled from a replica that has missed a tombstone,
   t.same([stateOn(1), ranges], ['w,x,y,z,a,b', []])
   t.has(unchecked.after(0)[0], { start: 1, end: 2 })
 })
+
+for (const restarts of [true, false])
+  t.test(
+    `no gap in doubt counts as compaction in the middle of a whole copy, ${restarts ? 'after' : 'without'} a restart`,
+    async (t) => {
+      const { c, write, stateOn } = await compacted()
+      c.setConfig(RESOURCE.TOPIC, 't', 'internal.segment.bytes', '100')
+      // The first segment has the deleted value and ends in a record that stays, so only the tombstone leaves a gap in doubt.
+      const first = ['gone', 'w'].map((key) => ({
+        timestamp: c.time.wallMs(),
+        key: Buffer.from(key),
+        value: Buffer.of(1),
+      }))
+      const entries = [{ topic: 't', topicId: ZERO_UUID, partition: 0, records: buildBatch({ records: first }) }]
+      void c.leader().replicas.append({ acks: -1, timeoutMs: 1000, origin: 'client', apiVersion: 11, entries })
+      await write('x', Buffer.of(1))
+      await write('gone', null)
+      for (const key of 'ab') await write(key, Buffer.of(1), [1])
+      c.controllerResponds = false
+      await c.node(1).stop()
+      c.node(1).disk.remove('/data/t-0/segment-gap-checkpoint')
+      const stall = Promise.withResolvers<never>()
+      await c.start(1)
+      const { repair } = c.node(1).partition().log
+      const run = repair.run.bind(repair)
+      repair.run = (source, ranges) => {
+        source.reference!.confirm = () => stall.promise
+        return run(source, ranges)
+      }
+      await c.run(3000)
+      t.equal(stateOn(1), 'gone,w,x,a,b', 'the copy has brought the value, and not yet its tombstone')
+      for (const id of [2, 3]) {
+        await c.node(id).stop()
+        c.fence(id)
+      }
+      c.change({ isr: [1] })
+      repair.run = run
+      stall.reject(new ProtocolError(ErrorCode.REPLICA_NOT_AVAILABLE))
+      if (restarts) await c.node(1).stop()
+      if (restarts) await c.start(1)
+      await c.run(10_000)
+      t.match(c.node(1).partition().log.damage, { reported: [{}], obstacle: /waiting for 2 more/ })
+      await c.start(2)
+      await c.run(20_000)
+      t.same([stateOn(1), c.node(1).partition().log.damage.ranges], ['w,x,a,b', []])
+    },
+  )
 
 t.test('a segment that is lost with the list of gaps returns from a replica outside the ISR', async (t) => {
   const { c, stateOn } = await deletedOnLeader('100')

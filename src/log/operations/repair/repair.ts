@@ -219,14 +219,18 @@ export class Repair {
     if (reference) log.purged(log.logEndOffset)
     const end = log.segments.active.baseOffset
     await flusher.flush(end)
+    log.ensureOnline()
     // The damaged segments come last: until then the log is not compacted, and a restart begins the repair again.
     const segments = [...copied().filter(({ baseOffset }) => baseOffset < end), ...damaged]
+    log.damage.isHalfCopied ||= (reference?.end ?? 0) > 0 && segments.length > 1
+    log.damageChanged()
     for (const first of segments) {
       const confirm = first === segments.at(-1) ? reference?.confirm : undefined
       for (let segment: Segment | undefined = first; segment !== undefined;)
         segment = await new SegmentRepair(this.#parts, segment, source, job).run(confirm)
     }
     await flusher.flushNames()
+    if (reference) log.damage.isHalfCopied = false
     if (!log.isClosed) log.damageChanged()
   }
 

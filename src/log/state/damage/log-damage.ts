@@ -31,6 +31,8 @@ export const isAmong = ({ start, end }: Offsets, ranges: readonly Offsets[]): bo
   ranges.some((other) => other.start <= start && end <= other.end)
 
 const MAX_LAST_REPAIRS = 100
+/** This entry of `damage-checkpoint` has no offsets, so earlier releases ignore it. */
+const HALF_COPIED: Offsets = { start: 0, end: 0 }
 
 /**
  * The known damage of a log (ADR 23). Damage stays in its segment until a repair replaces the file. A start reads no
@@ -47,6 +49,8 @@ export class LogDamage {
   obstacle: string | undefined
   /** True while the broker keeps trying to repair the log. */
   hasRepairJob = false
+  /** True while the log may have segments of two replicas. No gap counts as compaction then (ADR 45). */
+  isHalfCopied = false
   onFound: (() => void) | undefined
   /** Set if reads wait for the broker's repair. Resolves when it has tried once more. */
   settle: (() => Promise<void>) | undefined
@@ -80,7 +84,11 @@ export class LogDamage {
     this.storedUnanswered = this.#unansweredFile.read(names)
     const list = this.#file.read(names)
     if (list?.isVerified) this.#proven.push(...list.gaps)
-    return list?.gaps ?? (this.#file.exists ? [{ start: 0, end: Number.POSITIVE_INFINITY }] : [])
+    this.isHalfCopied = list?.gaps.at(-1)?.end === HALF_COPIED.end
+    return (
+      list?.gaps.filter(({ end }) => end > 0) ??
+      (this.#file.exists ? [{ start: 0, end: Number.POSITIVE_INFINITY }] : [])
+    )
   }
 
   /** Notes that the log has had records at these offsets, so that a gap there is beyond doubt. */
@@ -173,7 +181,8 @@ export class LogDamage {
 
   /** Writes the checkpoint file, or removes it if no damage is left. With a doubtful range it proves nothing. */
   save(): void {
-    const gaps = this.#ranges
+    this.isHalfCopied &&= this.#ranges.length > 0
+    const gaps = this.isHalfCopied ? [...this.#ranges, HALF_COPIED] : this.#ranges
     this.#file.saveNow(gaps.length === 0 ? undefined : { gaps, isVerified: !this.#ranges.some(isDoubtful) })
     if (gaps.length === 0) this.#unansweredFile.saveNow(undefined)
   }
