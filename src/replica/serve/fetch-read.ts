@@ -12,6 +12,7 @@ import { errorCodeOf } from '../error-code.ts'
 import type { Partition, ReadOffsets } from '../partition.ts'
 import type { ReplicaManager } from '../replica-manager.ts'
 import type { FetchPartition, FetchPartitionResult, FetchRequest } from '../types.ts'
+import { readPastEmpty } from './empty-batches.ts'
 import { downConvertResult } from './fetch-convert.ts'
 import { type Allowance, MIN_OLD_FETCH_BYTES, RATION_BYTES } from './fetch-memory.ts'
 import {
@@ -386,6 +387,7 @@ class ReadPass {
     try {
       const enoughBytes = this.#request.minBytes - this.#outcome.bytes
       const remoteWaitMs = isRemote ? this.#remoteWaitMs() : undefined
+      const isReplica = isFollower(this.#request) || this.#request.isRepair === true
       const options = {
         offset: asked.fetchOffset,
         maxBytes,
@@ -394,10 +396,13 @@ class ReadPass {
         minOneBatch,
         isolated: committed,
         remoteWaitMs,
-        failsFast: isFollower(this.#request) || this.#request.isRepair === true,
+        failsFast: isReplica,
       }
       const needsBytes = this.#request.apiVersion < SINCE.storedBytes || this.#mayMissDeletions(partition, asked)
-      const read = partition.log.readToSend(options, needsBytes ? undefined : this.#request.acceptsRange)
+      const acceptsRange = needsBytes ? undefined : this.#request.acceptsRange
+      const read = isReplica
+        ? partition.log.readToSend(options, acceptsRange)
+        : readPastEmpty(partition.log, options, acceptsRange)
       if (!(read instanceof Promise)) return fill(read)
       if (remoteWaitMs === undefined) this.#reserve(this.#expectedBytes(partition, maxBytes))
       const mark = takeMark()

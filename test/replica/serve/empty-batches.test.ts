@@ -1,0 +1,45 @@
+import t from 'tap'
+import { BATCH_OVERHEAD, batches } from '../../../protocol/records/batch.ts'
+import { buffersOf } from '../../../src/base/chunks.ts'
+import { filler } from '../../../src/log/state/damage/copies.ts'
+import { readPastEmpty } from '../../../src/replica/serve/empty-batches.ts'
+import { batch, LogWorld } from '../../log/world.ts'
+
+/** Returns a log with a record for each `r` and an empty batch for each `-`. A `|` begins a segment. */
+function logOf(shape: string): LogWorld {
+  const w = new LogWorld()
+  for (const kind of shape) {
+    const baseOffset = w.log.logEndOffset
+    const bytes = kind === 'r' ? batch({ baseOffset, leaderEpoch: 0 }) : filler(baseOffset, baseOffset + 1, 0).bytes
+    if (kind === '|') w.log.roll()
+    else w.log.appendAsFollower(bytes, { leaderEpoch: 0 })
+  }
+  w.log.write()
+  w.log.highWatermark = w.log.logEndOffset
+  return w
+}
+
+t.test('a consumer gets only empty batches if no record follows them', async (t) => {
+  const cases: [shape: string, limits: { maxBytes?: number; upTo?: number }, offsets: number[]][] = [
+    ['r-|r', {}, [0, 1]],
+    ['-r|r', {}, [0, 1]],
+    ['--|-|-r', {}, [3, 4]],
+    ['---r', { maxBytes: 1 }, [3]],
+    ['-r', { maxBytes: BATCH_OVERHEAD + 20 }, [1]],
+    ['-|--', {}, [1, 2]],
+    ['-|-|r', { upTo: 2 }, [1]],
+  ]
+  for (const [shape, limits, expected] of cases)
+    for (const isCached of [true, false]) {
+      const w = logOf(shape)
+      if (!isCached) w.forgetTail()
+      const options = { offset: 0, maxBytes: 1000, upTo: w.log.logEndOffset, minOneBatch: true, ...limits }
+      const { records } = await readPastEmpty(
+        w.log,
+        options,
+        limits.maxBytes || shape.startsWith('r') ? undefined : () => true,
+      )
+      const offsets = [...batches(Buffer.concat(buffersOf(records)))].map(({ baseOffset }) => baseOffset)
+      t.strictSame(offsets, expected, shape)
+    }
+})
