@@ -58,6 +58,8 @@ export interface RemoteLoss {
   readonly end: number
   readonly reason: string
   readonly isGivenUp: boolean
+  /** True if it lies beyond the end of every replica's log. */
+  readonly isBeyondDisks?: boolean
 }
 
 export interface StoreScrubRound {

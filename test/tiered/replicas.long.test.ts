@@ -96,19 +96,52 @@ for (const lost of [0, 1, 2]) {
   })
 }
 
-t.test('if all snapshots are damaged, such a leader reads only the last segments', async (t) => {
+t.test(
+  'if all snapshots are damaged, such a leader reads only the last segments, and waits for an operator',
+  async (t) => {
+    const topic = await simulated(t, { brokers: 3, replicas: [1, 2] })
+    const { cluster, bucket } = topic
+    await topic.write(numbered(0, 1))
+    await cluster.stop(2)
+    await cluster.waitForController()
+    await topic.write(numbered(1, 19))
+    await topic.offloaded()
+    for (const key of topic.keys('.snapshot')) bucket.objects.get(key)![9]! ^= 1
+    const read = new Set<string>()
+    bucket.faults = (_, key) => void (key.endsWith('.log') && read.add(key))
+    await electUncleanly(topic)
+    t.same([...read], topic.keys().slice(-3))
+    t.match((await topic.scrub('scrub')).losses, [{ start: 18, reason: /may count as committed/, isGivenUp: false }])
+    await topic.rounds(100)
+    t.ok(cluster.replica(2).awaitsStore)
+    await topic.scrub('accept-loss')
+    await cluster.until(() => !cluster.replica(2).awaitsStore, 'the leader serves')
+    t.equal(await topic.offset(-1), 18)
+  },
+)
+
+t.test('such a leader also waits if a transaction was open at damage, until the objects are back', async (t) => {
   const topic = await simulated(t, { brokers: 3, replicas: [1, 2] })
   const { cluster, bucket } = topic
   await topic.write(numbered(0, 1))
   await cluster.stop(2)
   await cluster.waitForController()
-  await topic.write(numbered(1, 19))
+  await beginTransaction(topic, 'abort', 7)
+  await topic.write(numbered(2, 6))
+  await endTransaction(topic, false, 7)
   await topic.offloaded()
-  for (const key of topic.keys('.snapshot')) bucket.objects.get(key)![9]! ^= 1
-  const read = new Set<string>()
-  bucket.faults = (_, key) => void (key.endsWith('.log') && read.add(key))
+  const flip = () => {
+    bucket.objects.get(topic.keys('.snapshot')[1]!)![9]! ^= 1
+    bucket.objects.get(topic.keys('.log')[1]!)![73 + 70]! ^= 1
+  }
+  flip()
   await electUncleanly(topic)
-  t.same([[...read], await topic.offset(-1)], [topic.keys().slice(-3), 18])
+  await topic.rounds(100)
+  t.ok(cluster.replica(2).awaitsStore)
+  flip()
+  await cluster.until(() => !cluster.replica(2).awaitsStore, 'the leader serves')
+  await topic.rounds()
+  t.has(await topic.poll(0), { abortedTransactions: [{ producerId: 7, firstOffset: 1 }] })
 })
 
 t.test('the objects of a topic are removed although its only replica is down at the deletion', async (t) => {

@@ -2,10 +2,12 @@
 // records are uploaded, so it continues behind them.
 
 import { buildMarker } from '../../../protocol/records/control.ts'
+import { clusterCommands } from '../../base/advice.ts'
 import { assert } from '../../base/assert.ts'
 import type { RemoteHistory } from '../../log/operations/remote/remote-part.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { TieringContext } from '../context.ts'
+import { unavailable } from '../failures.ts'
 import type { Catalog } from '../metadata/catalog.ts'
 import { lastEpochOf, piecesFrom, type StoredLog, storedLog, uploadedEnd } from '../metadata/lineage.ts'
 import { readLogStart } from '../owner/log-starts.ts'
@@ -22,7 +24,27 @@ export function storedBeyond(catalog: Catalog, { log, leaderEpoch }: Partition):
   return log.epochOf(log.logEndOffset - 1) <= epoch && epoch < leaderEpoch ? stored : undefined
 }
 
-/** Moves the leader's log behind the stored records. An empty log also moves to the log start that the store has noted. */
+/** The store cannot tell which transactions are open at `offset`, where a leader is to continue. */
+export interface Doubt {
+  readonly offset: number
+  /** Set by `odradek storage give-up`. */
+  isAccepted: boolean
+}
+
+export const DOUBT_REASON =
+  'the producer state is lost, so aborted records of transactions that were open there may count as committed'
+
+const doubts = new WeakMap<Partition, Doubt>()
+
+export const doubtOf = (partition: Partition): Doubt | undefined =>
+  partition.isLeader && (doubts.get(partition)?.offset ?? 0) > partition.log.logEndOffset
+    ? doubts.get(partition)
+    : undefined
+
+/**
+ * Moves the leader's log behind the stored records. An empty log also moves to the log start that the store has noted.
+ * @throws ProtocolError while there is a doubt that no operator has accepted
+ */
 export async function resume(context: TieringContext, partition: Partition, asksForStart: boolean): Promise<void> {
   const { metadata, store, logger, replicas } = context
   const { log, leaderEpoch, topic, index } = partition
@@ -32,7 +54,7 @@ export async function resume(context: TieringContext, partition: Partition, asks
   const start = Math.max(log.logStartOffset, await readLogStart(store.objects, log))
   const history =
     stored !== undefined && start <= stored.last.endOffset
-      ? await historyOf(context, stored, start)
+      ? await historyOf(context, partition, stored, start)
       : { logStartOffset: start, offset: start, epochs: [], producerSnapshot: undefined }
   const isUnchanged =
     partition.leaderEpoch === leaderEpoch && partition.log === log && log.logEndOffset === logEndOffset
@@ -49,11 +71,25 @@ export async function resume(context: TieringContext, partition: Partition, asks
   })
 }
 
-async function historyOf(context: TieringContext, { last, epochs }: StoredLog, start: number): Promise<RemoteHistory> {
+async function historyOf(
+  context: TieringContext,
+  partition: Partition,
+  { last, epochs }: StoredLog,
+  start: number,
+): Promise<RemoteHistory> {
   const catalog = context.metadata.known(last)
-  const producerSnapshot = await producersAfter(context, { log: catalog, epochs }, last)
+  const offset = last.endOffset + 1
+  const known = doubts.get(partition)
+  const { snapshot, isComplete } = await producersAfter(context, { log: catalog, epochs, logStartOffset: start }, last)
+  if (!isComplete && !(known?.offset === offset && known.isAccepted)) {
+    if (known?.offset !== offset) doubts.set(partition, { offset, isAccepted: false })
+    const command = `${clusterCommands().giveUpStored(partition.topic)} --execute`
+    throw unavailable(
+      `at offset ${offset} ${DOUBT_REASON}: put the lost objects back, or accept that with "${command}"`,
+    )
+  }
   const [first] = piecesFrom(catalog, epochs, start)
-  return { logStartOffset: first?.start ?? start, offset: last.endOffset + 1, epochs, producerSnapshot }
+  return { logStartOffset: first?.start ?? start, offset, epochs, producerSnapshot: snapshot }
 }
 
 /**

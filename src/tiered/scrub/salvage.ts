@@ -56,25 +56,26 @@ export async function salvage(context: TieringContext, wreck: Wreck, filler?: Fi
   return salvageAfter(context, wreck, await unlessLost(earlier && loadSnapshot(context, earlier)), filler)
 }
 
+export interface Producers {
+  readonly snapshot: Buffer | undefined
+  /** False if a transaction may be open that the snapshot lacks. Its records would count as committed. */
+  readonly isComplete: boolean
+}
+
 /** Returns the producer state at the end of a segment, which it reads if the snapshot is lost. */
 export async function producersAfter(
   context: TieringContext,
-  { log, epochs }: Pick<Wreck, 'log' | 'epochs'>,
+  { log, epochs, logStartOffset }: Pick<Wreck, 'log' | 'epochs'> & { readonly logStartOffset: number },
   segment: RemoteSegment,
   mayRead = MAX_REPLAYED_SEGMENTS,
-): Promise<Buffer | undefined> {
+): Promise<Producers> {
   const stored = await unlessLost(loadSnapshot(context, segment))
-  if (stored !== undefined) return stored
-  if (mayRead === 0) {
-    const { topic, partition, endOffset: offset } = segment
-    const message = 'several producer snapshots in a row are lost; transactions that were open there count as committed'
-    context.logger.warn(message, { topic, partition, offset })
-    return undefined
-  }
-  const wreck = { log, epochs, segment, start: segment.startOffset, end: segment.endOffset + 1 }
+  if (stored !== undefined || mayRead === 0) return { snapshot: stored, isComplete: stored !== undefined }
+  const wreck = { log, epochs, logStartOffset, segment, start: segment.startOffset, end: segment.endOffset + 1 }
   const earlier = segmentBefore(wreck)
   const before = earlier && (await producersAfter(context, wreck, earlier, mayRead - 1))
-  return (await salvageAfter(context, wreck, before)).snapshot
+  const { snapshot, hasAllOpen } = await salvageAfter(context, wreck, before?.snapshot)
+  return { snapshot, isComplete: hasAllOpen && (wreck.start <= logStartOffset || before?.isComplete === true) }
 }
 
 const segmentBefore = ({ log, epochs, start }: Wreck): RemoteSegment | undefined =>
@@ -85,7 +86,7 @@ async function salvageAfter(
   wreck: Wreck,
   before: Buffer | undefined,
   filler?: Filler,
-): Promise<Salvage> {
+): Promise<Salvage & { readonly hasAllOpen: boolean }> {
   const { segment, start, end } = wreck
   const txnIndex = segment?.txnIndexEmpty
     ? Buffer.alloc(0)
@@ -100,7 +101,8 @@ async function salvageAfter(
     if (stored.sizeBytes < segment.sizeBytes) plan.isAfterDamage = true
   }
   const saved = await plan.finish()
-  return { ...saved, wreck, snapshot: (await unlessLost(segment && loadSnapshot(context, segment))) ?? saved.snapshot }
+  const snapshot = (await unlessLost(segment && loadSnapshot(context, segment))) ?? saved.snapshot
+  return { ...saved, wreck, snapshot, hasAllOpen: plan.hasAllOpen }
 }
 
 async function addIntact(context: TieringContext, segment: RemoteSegment, plan: Plan): Promise<void> {
@@ -170,6 +172,11 @@ class Plan {
     this.isAfterDamage = wreck.segment === undefined
     for (const entry of snapshotBefore ? decodeProducerSnapshot(snapshotBefore) : [])
       if (entry.currentTxnFirstOffset >= 0) this.#noteOpen(entry)
+  }
+
+  /** False if a transaction was open at a gap, and no marker of it has followed. */
+  get hasAllOpen(): boolean {
+    return this.#open.entries().every(([id, first]) => this.#surelyOpen.get(id)?.currentTxnFirstOffset === first)
   }
 
   #noteOpen(entry: ProducerEntry): void {

@@ -2,6 +2,7 @@ import type { RemoteLoss, StoreScrubRound, StoreTask } from '../../../protocol/s
 import type { Partition } from '../../replica/partition.ts'
 import type { TieringContext } from '../context.ts'
 import { isFailure, isLoss, unavailable } from '../failures.ts'
+import { DOUBT_REASON, doubtOf } from '../lead/resume.ts'
 import { Catalog, type RemoteSegment } from '../metadata/catalog.ts'
 import { gapsIn, piecesFrom, uploadedEnd } from '../metadata/lineage.ts'
 import { baseName, problemOfListed } from '../store/segment-store.ts'
@@ -49,6 +50,13 @@ export class StoreScrub {
   async #scrub(partition: Partition): Promise<void> {
     const { metadata } = this.#context
     const { log, leaderEpoch, topic, index } = partition
+    const doubt = doubtOf(partition)
+    if (doubt !== undefined) {
+      doubt.isAccepted ||= this.#task.kind === 'accept-loss'
+      const place = { topic, partition: index, start: doubt.offset, end: doubt.offset }
+      this.round.losses.push({ ...place, reason: DOUBT_REASON, isGivenUp: doubt.isAccepted, isBeyondDisks: true })
+      return
+    }
     if (partition.awaitsStore) throw unavailable('its leader is waiting for the store')
     const flaws = await this.#findFlaws(partition)
     const lacking = () => {

@@ -19,7 +19,9 @@ export const lossesIn = ({ rounds }: ClusterStoreScrub): RemoteLoss[] =>
 /** Returns a broker that still has the lost records on its disk. */
 export const keeperOf = ({ rounds }: ClusterStoreScrub, loss: RemoteLoss): number | undefined =>
   [...rounds].find(([, { partitions }]) =>
-    partitions.some((one) => partitionKey(one) === partitionKey(loss) && one.localStart <= loss.start),
+    partitions.some(
+      (one) => partitionKey(one) === partitionKey(loss) && one.localStart <= loss.start && !loss.isBeyondDisks,
+    ),
   )?.[0]
 
 export function lossLine(scrub: ClusterStoreScrub, loss: RemoteLoss): string {
