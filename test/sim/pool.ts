@@ -81,7 +81,8 @@ export async function runPool({
       }
       if (report(outcome)) stopped = true
     }
-    child?.kill()
+    // A worker that exits by itself writes its coverage, if NODE_V8_COVERAGE is set.
+    child?.disconnect()
   }
   await Promise.all(Array.from({ length: jobs }, one))
 }

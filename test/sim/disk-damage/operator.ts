@@ -94,13 +94,15 @@ export class Operator {
         continue
       const reference = this.#commits.logOf(partitionDirName(log))
       if (obstacle.includes('deleted keys may return')) {
-        reference.mayHaveDeletedValues = this.#maybeAcceptMix(node, log) || reference.mayHaveDeletedValues
+        // A whole copy that was given up halfway has already brought segments of another log.
+        const mixed = log.damage.isHalfCopied ? [{ start: 0, end: log.logEndOffset }] : ranges
+        if (this.#maybeAcceptMix(node, log)) reference.accepted.push(...mixed)
         continue
       }
       const lost = reference.records.filter(({ offset }) => log.damage.at(offset) !== undefined)
       if (ranges.length === 0 || lost.some((record) => reference.isNeeded(record))) continue
       if (!this.#hasScrubbed(node)) continue
-      reference.mayHaveDeletedValues ||= lost.length > 0
+      reference.accepted.push(...ranges)
       this.#commits.giveUp(node, log)
       this.#acceptLoss(node, log).catch((error) => this.#world.fail(error))
       return true

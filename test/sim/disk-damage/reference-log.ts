@@ -1,3 +1,4 @@
+import type { Offsets } from '../../../protocol/offsets.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { ControlType } from '../../../protocol/records/control.ts'
 import { COMPACTED_TOPIC } from '../cleanup.ts'
@@ -25,6 +26,8 @@ export class ReferenceLog {
   readonly mayLackAborts = new Set<string>()
   /** True once a segment has come back as it was before a compaction. Its batches are valid, so no node can tell. */
   mayHaveDeletedValues = false
+  /** The offsets that the operator has given up, or had taken from another compacted log. */
+  readonly accepted: Offsets[] = []
   /** Set from the injection of valid batches that are not the committed ones, until a round has compared the replicas. */
   injected: InjectedBatches | undefined
   readonly #byOffset = new Map<number, StoredRecord>()
@@ -85,7 +88,18 @@ export class ReferenceLog {
   /** Returns whether a reader of the whole log may end with this value for the key. */
   isFinal(key: string | undefined, value: string | undefined): boolean {
     const newest = this.at(this.#newest.get(key) ?? -1)?.value
-    return value === newest || (this.mayHaveDeletedValues && newest === undefined)
+    return value === newest || (newest === undefined && (this.mayHaveDeletedValues || this.#isAccepted(key)))
+  }
+
+  /** A key may return if the accepted offsets have had a record of it, or a marker of a producer that wrote it. */
+  #isAccepted(key: string | undefined): boolean {
+    const touched = this.records.filter(({ offset }) =>
+      this.accepted.some(({ start, end }) => start <= offset && offset < end),
+    )
+    const producers = new Set(
+      touched.filter(({ control }) => control !== undefined).map(({ transaction }) => transaction),
+    )
+    return this.records.some((one) => one.key === key && (touched.includes(one) || producers.has(one.transaction)))
   }
 
   #publish({ key, offset }: StoredRecord): void {
