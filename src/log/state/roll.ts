@@ -99,7 +99,7 @@ export class Roller {
   }
 
   /** Closes the active segment, starts a new segment at `baseOffset`, and flushes the old segment in the background. */
-  roll(baseOffset: number, { skipped = 'compacted' as 'compacted' | 'lost' } = {}): void {
+  roll(baseOffset: number): void {
     const { segments, producers, gaps, logEndOffset } = this.#log
     const { active } = segments
     if (active.baseOffset === baseOffset) {
@@ -116,7 +116,7 @@ export class Roller {
     this.takeSnapshot()
     // If the new segment starts past the log end, mark the skipped offsets as a legal gap. The records at those offsets
     // were not lost: compaction on the leader has removed them.
-    if (baseOffset > logEndOffset && skipped === 'compacted') {
+    if (baseOffset > logEndOffset) {
       gaps.allow({ start: logEndOffset, end: baseOffset })
       gaps.saveNow()
     }
@@ -139,9 +139,10 @@ export class Roller {
     // Without the list, a start would take the new segment for a roll that a power failure has torn.
     active.damage.set([...active.damage.stretches, { from: active.sizeBytes, to: active.sizeBytes, start, end }])
     log.damageChanged()
-    this.roll(end, { skipped: 'lost' })
+    // The flush of the roll saves only the leader epochs below this end.
     log.logEndOffset = end
     log.writtenEndOffset = end
+    this.roll(end)
   }
 
   takeSnapshot(): void {

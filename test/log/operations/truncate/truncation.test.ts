@@ -200,3 +200,13 @@ t.test('damage just before a cut stays as a hole only if the disk has room for i
     t.same([w.log.logEndOffset, holesOf(w.log)], [end, holes])
   }
 })
+
+t.test('a leader epoch that begins in such a hole outlasts the cut and a crash', async (t) => {
+  const w = new LogWorld()
+  for (const leaderEpoch of [0, 3, 5]) w.append(batchOf(200), { leaderEpoch })
+  w.forgetTail()
+  flipBit(w.disk, w.log.segments[0]!.path, 300)
+  await w.log.repair.examineBelow(3)
+  await w.log.truncate({ kind: 'cut', to: 2 }, { keepsDamage: true })
+  t.same([w.log.epochOf(1), w.reopenUnclean({ recoveryPoint: 1 }).epochOf(1)], [3, 3])
+})
