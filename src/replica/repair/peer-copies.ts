@@ -82,7 +82,7 @@ export class PeerCopies implements CopySource {
   /** Takes the damaged offsets from wherever they are, which only an operator may allow. */
   mix(): void {
     this.#takesGaps = true
-    this.reference = { end: 0, read: async () => undefined, confirm: async () => {} }
+    this.reference = { end: 0, read: this.read.bind(this), confirm: async () => {} }
   }
 
   /** A gap counts as a part if the copy of a reference was given up halfway. */
@@ -98,8 +98,12 @@ export class PeerCopies implements CopySource {
   }
 
   async read(offset: number, end: number): Promise<Piece> {
-    const copied = this.reference && offset < this.reference.end && (await this.reference.read(offset, end))
-    if (copied) return copied
+    if (this.reference === undefined || offset >= this.reference.end) return this.#readAnywhere(offset, end)
+    const copied = await this.reference.read(offset, end)
+    return copied.batches.some(isFiller) ? this.#readAnywhere(offset, copied.next) : copied
+  }
+
+  async #readAnywhere(offset: number, end: number): Promise<Piece> {
     const partition = this.#partition
     const asked = new Set([...this.suppliers, ...this.#peers.of(partition)])
     for (const id of this.#alwaysLive) if (!asked.has(id)) this.#alwaysLive.delete(id)
@@ -201,7 +205,6 @@ export class PeerCopies implements CopySource {
       end: limit,
       read: async (offset, end) => {
         const piece = await read(offset, Math.min(end, limit))
-        if (piece.batches.some(isFiller)) return undefined
         pieces.push({ offset, next: piece.next, sum: sumOf(piece) })
         return piece
       },

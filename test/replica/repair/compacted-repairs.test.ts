@@ -4,6 +4,7 @@ import { batches } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import { acceptLoss } from '../../../src/log/operations/repair/accept-loss.ts'
 import { AcceptedLoss } from '../../../src/log/state/damage/accepted-loss.ts'
 import { RESOURCE } from '../../../src/metadata/image.ts'
 import { type Cluster, clusterWithTopic } from '../cluster.ts'
@@ -211,6 +212,39 @@ t.test('a log whose cleaner lags takes no gap in place of a tombstone from a rep
   await damage(c, 1, 3)
   await c.run(5000)
   t.same([stateOn(1), c.node(1).partition().log.damage.ranges], ['w,x,a,b', []])
+})
+
+t.test('a loss that the reference has accepted keeps the own records only at those offsets', async (t) => {
+  const { c, write, stateOn } = await compacted()
+  for (const key of ['w', 'x', 'gone']) {
+    const records = buildBatch({
+      records: [{ timestamp: c.time.wallMs(), key: Buffer.from(key), value: Buffer.of(1) }],
+    })
+    const entries = [{ topic: 't', topicId: ZERO_UUID, partition: 0, records }]
+    void c.leader().replicas.append({ acks: -1, timeoutMs: 1000, origin: 'client', apiVersion: 11, entries })
+  }
+  await write('y', Buffer.of(1))
+  await write('gone', null)
+  for (const key of 'ab') await write(key, Buffer.of(1), [2, 3])
+  c.controllerResponds = false
+  const { log } = c.node(2).partition()
+  log.damage.onFound = undefined
+  await damage(c, 2, 0)
+  await c.settled(acceptLoss(log))
+  await damage(c, 1, 4)
+  await c.run(5000)
+  t.same([stateOn(1), c.node(1).partition().log.damage.lastRepairs[0]?.from], ['w,x,y,a,b', [2]])
+})
+
+t.test('without a reference, a log without gaps still takes the ranges that have none elsewhere', async (t) => {
+  const { c, write } = await compacted()
+  for (const key of ['w', 'x', 'y', 'k', 'z', 'k']) await write(key, Buffer.of(1), [2, 3])
+  c.controllerResponds = false
+  for (const id of [2, 3]) c.node(id).partition().log.damage.onFound = undefined
+  await Promise.all([damage(c, 2, 0), damage(c, 3, 0)])
+  await Promise.all([damage(c, 1, 1), damage(c, 1, 3)])
+  await c.run(20_000)
+  t.match(c.node(1).partition().log.damage, { ranges: [{ start: 3 }], obstacle: /deleted keys may return/ })
 })
 
 t.test('logs that were never compacted repair each other range by range', async (t) => {

@@ -171,10 +171,12 @@ export class SegmentRepair {
   }
 
   async #readIntact(offset: number, segmentEnd: number): Promise<Piece> {
-    const end = this.#old.damage.stretches.find(({ start }) => start > offset)?.start ?? segmentEnd
+    let end = this.#old.damage.stretches.find(({ start }) => start > offset)?.start ?? segmentEnd
     const { reference: replica } = this.#source
     const reference = replica && offset < replica.end ? await replica.read(offset, end) : undefined
-    if (reference !== undefined) {
+    // The log keeps its own records only at the offsets whose loss the reference has accepted.
+    if (reference?.batches.some(isFiller)) end = reference.next
+    else if (reference !== undefined) {
       this.#hasReferenceGaps ||=
         hasGaps(reference.batches, offset) || reference.batches.at(-1)?.nextOffset !== reference.next
       return reference

@@ -22,8 +22,8 @@ export interface CopySource {
 /** The one replica that a compacted log is made equal to, below `end` (ADR 45). */
 export interface Reference {
   readonly end: number
-  /** Returns undefined for offsets whose loss was accepted. @throws ProtocolError if the replica lacks the offset */
-  read(offset: number, end: number): Promise<Piece | undefined>
+  /** @throws ProtocolError if the replica lacks the offset */
+  read(offset: number, end: number): Promise<Piece>
   /** @throws ProtocolError if the replica has changed what it has supplied */
   confirm(): Promise<void>
 }

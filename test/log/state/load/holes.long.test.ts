@@ -4,7 +4,7 @@ import { DiskError } from '../../../../src/base/disk.ts'
 import type { LogOptions } from '../../../../src/log/log.ts'
 import type { MemoryDisk } from '../../../../src/testing/memory-disk.ts'
 import { until } from '../../../until.ts'
-import { batch, batchOf, cutAtOnce, DIR, holesOf, LogWorld, NOW_MS } from '../../world.ts'
+import { batch, batchOf, cutAtOnce, DIR, failOn, holesOf, LogWorld, NOW_MS } from '../../world.ts'
 
 const name = (offset: number, suffix = '.log') => `${DIR}/${String(offset).padStart(20, '0')}${suffix}`
 const offsetsOf = ({ log }: LogWorld): number[] => [...log.batches()].map((one) => Number(one.readBigInt64BE()))
@@ -235,6 +235,35 @@ t.test('gaps that Apache Kafka has left since the list of gaps was written are n
   w.disk.replaceFile(`${DIR}/segment-gap-checkpoint`, '0\n0\n')
   w.open({ clean: true, compactedTo: 9, isCompactedByOthers: true }).repair.acceptCompactedGaps()
   t.same([w.log.damage.found, offsetsOf(w)], [0, [0, 1, 3, 4, 6, 7, 8, 9]])
+})
+
+t.test('after a compaction by another program, only the gaps in the compacted part are in doubt', async (t) => {
+  const w = await filled('abcdefghijklm')
+  w.log.highWatermark = 6
+  await compact(w)
+  await w.log.close()
+  for (const base of [3, 9])
+    for (const file of w.disk.paths().filter((path) => path.startsWith(name(base, '.')))) w.disk.remove(file)
+  const { ranges } = w.open({ clean: true, compactedTo: 6, isCompactedByOthers: true }).damage
+  t.match(ranges, [
+    { start: 3, mayBeCompacted: true },
+    { start: 9, mayBeCompacted: false },
+  ])
+})
+
+t.test('unchecked gaps stay in doubt while a full disk keeps them out of their file', async (t) => {
+  const w = await compactedWithoutList()
+  const { damage, repair } = w.open({ clean: true, compactedTo: 9 })
+  failOn(w.disk, 'write', /unchecked-gap/, 'ENOSPC')
+  repair.acceptCompactedGaps()
+  t.same(holesOf(w.log), [])
+  t.equal(recover(w.disk.copy(), { compactedTo: 9 }).log.damage.ranges.length, 2)
+  w.disk.hook = undefined
+  w.log.roll()
+  await w.log.flush()
+  t.match(recover(w.disk.copy(), { compactedTo: 9 }).log.damage.unchecked.after(0), [{ start: 2 }, { start: 5 }])
+  w.disk.remove(damage.unchecked.path)
+  t.same(damage.unchecked.after(0), [], 'the removal of the file ends the report')
 })
 
 t.test('a list of gaps from before the last compaction makes no gap a hole', async (t) => {
