@@ -1,6 +1,7 @@
 #!/bin/bash
 # Runs the packed package in an empty project under Vitest, Jest 29 and 30, Mocha, node:test, tap and Playwright: the
 # recipes of docs/testing.md, the fixtures, a broker with every option under fake timers, and examples/orders.
+# The argument `planted` plants bugs in that example, which takes minutes.
 # Arguments choose the checks by a part of their name, and EXCEPT=PATTERN leaves some out.
 # The recipe for Confluent's client runs only with the argument `Confluent`. It needs micromamba and a C++ compiler.
 # ROUNDS=20 runs each recipe 20 times.
