@@ -405,17 +405,17 @@ t.test(
   async (t) => {
     const w = new LogWorld()
     for (const [baseOffset, leaderEpoch] of [
-      [0, 6],
+      [0, 3],
       [22, 7],
       [29, 9],
     ] as const)
       w.log.appendAsFollower(batch({ baseOffset, leaderEpoch }), { leaderEpoch })
     await w.log.flush()
-    w.disk.replaceFile(`${DIR}/leader-epoch-checkpoint`, '0\n1\n6 0\n')
+    w.disk.replaceFile(`${DIR}/leader-epoch-checkpoint`, '0\n2\n3 0\n6 18\n')
     const log = w.reopenUnclean({ recoveryPoint: 26, syncedEpoch: 9 })
     t.same(
       log.epochs.entries.map(({ epoch }) => epoch),
-      [6, 7, 9],
+      [3, 7, 9],
     )
   },
 )
