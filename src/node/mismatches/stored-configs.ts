@@ -8,6 +8,7 @@ import { MIN_ISR } from '../../controller/topic-configs.ts'
 import { CONFIG_SOURCE } from '../../metadata/effective-config.ts'
 import { type MetadataImage, RESOURCE, type TopicImage } from '../../metadata/image.ts'
 import { REMOTE_METADATA_TOPIC } from '../../metadata/topic-names.ts'
+import { AWAIT_LOAD } from '../client-hold.ts'
 import { brokerConfig, type ResolvedConfig } from '../config/config.ts'
 import type { LiveConfig } from '../config/live-config.ts'
 import { PROFILE_KEY } from '../config/profiles.ts'
@@ -51,8 +52,13 @@ export function overruledByDynamic(
         kind: 'setting-overruled',
         isUnsafe: name === MIN_ISR && Number(first.value) < Math.min(values[MIN_ISR], image.cluster.brokers.size),
         summary: `The configuration has ${wanted}, but the cluster stores ${stored} for ${isOwn ? `broker ${id}` : 'all brokers'}, and that applies.`,
-        advice: 'Change the configuration, or make it apply:',
-        command: ['configs', 'alter', 'broker', ...(isOwn ? [id] : []), ...change],
+        // If the file's value applied again, clients would wait for another load.
+        ...(name === AWAIT_LOAD
+          ? { advice: 'The load is complete, so remove the key from the configuration.' }
+          : {
+              advice: 'Change the configuration, or make it apply:',
+              command: ['configs', 'alter', 'broker', ...(isOwn ? [id] : []), ...change],
+            }),
       }
     })
 }

@@ -155,6 +155,10 @@ for (const [layout, commandsOn] of Object.entries(COMMANDS)) {
     t.equal(await until(() => offsets[0]), '500')
     t.same(await subjects, ['orders-value'])
     await Promise.all([producer.disconnect(), consumer.disconnect()])
+    if (layout !== 'three separate voters') return
+    const { stdout } = await run(['doctor', '-b', brokers[0]!])
+    t.match(stdout, /The load is complete, so remove the key/)
+    t.notMatch(stdout, /--delete-config/)
   })
 }
 
