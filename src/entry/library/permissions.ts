@@ -10,6 +10,8 @@ export function checkPermissions({ dataDir, config = {}, console: hasConsole = f
     throw new ConfigError(
       'node --permission disables fdatasync, without which a data directory is not safe: leave out dataDir, or run without --permission',
     )
+  // An audit reports what is not allowed, and denies only fdatasync.
+  if (/--permission-audit\b/.test([...process.execArgv, process.env.NODE_OPTIONS].join(' '))) return
   const missing = [
     permission.has('net') || '--allow-net',
     ...['read', 'write'].map((use) => permission.has!(`fs.${use}`, tmpdir()) || `--allow-fs-${use}=${tmpdir()}`),
