@@ -345,6 +345,15 @@ def test_a_with_block_removes_its_fault(odradek_broker):
     assert odradek_broker.faults.list() == []
 
 
+def test_an_async_with_block_removes_its_fault(odradek_broker):
+    async def main(faults):
+        async with await faults.disconnect("Produce") as fault:
+            assert [one.id for one in await faults.list()] == [fault.id]
+
+    asyncio.run(main(odradek_broker.aio.faults))
+    assert odradek_broker.faults.list() == []
+
+
 def test_a_kafka_container_keeps_its_port_and_data_over_a_pause_and_a_restart():
     with KafkaContainer().with_kraft().with_env("KAFKA_NUM_PARTITIONS", 3) as kafka:
         address = kafka.get_bootstrap_server()

@@ -79,7 +79,7 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   refuseNewCluster(options, setup)
   const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
   for (const warning of setup.config.warnings) logger.warn(warning)
-  const { node, nodes, openConsole } = await runNode(
+  const { node, nodes, afterRestart, openConsole } = await runNode(
     setup,
     logger,
     end,
@@ -91,7 +91,7 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   warnOfOtherTopics(node, setup.topics, logger)
   const addresses = nodeAddresses(node, setup.config.values, await openConsole())
   const config = setup.config.values
-  attend({ nodes, addresses: [addresses], hasOthers, config, options, logger, end })
+  attend({ nodes, afterRestart, addresses: [addresses], hasOthers, config, options, logger, end })
   if (options.owned) reportReady(node.clusterId, [addresses], options)
   else announce(banner(node, addresses, { ...setup, clientDir: options.clientDir }))
   const awaited = awaitedLogLines(setup.config.values['node.id'])
@@ -114,6 +114,7 @@ interface RunningNode {
   readonly node: Node
   /** Returns the node that runs now, which a restart by the controls replaces. */
   nodes(): readonly [Node]
+  afterRestart(listener: () => void): void
   /** Starts the web console if it is enabled in the configuration, and returns its URL. */
   openConsole(): Promise<string | undefined>
 }
@@ -142,9 +143,13 @@ export async function runNode(
     setup.config.values,
     logger,
   )
+  let restarted = () => {}
+  const afterRestart = (listener: () => void) => {
+    restarted = listener
+  }
   const onRestart = ({ memory }: Node, starting: Promise<void>) => {
     setProcessMemory(memory)
-    starting.catch(fail)
+    starting.then(restarted, fail)
   }
   const instrumented = setup.config.values['odradek.controls.enable']
     ? instrumentedNode(system, setup, { logger, warnings, onFatal: fail, onRestart })
@@ -180,7 +185,7 @@ export async function runNode(
       throw error
     }
   }
-  return { node: broker, nodes, openConsole }
+  return { node: broker, nodes, afterRestart, openConsole }
 }
 
 /** Logs pauses until the process exits, unless its clock leaves them out, as in development (ADR 32). */

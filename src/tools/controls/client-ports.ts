@@ -53,6 +53,15 @@ export class ClientPorts {
     }
   }
 
+  get isPaused(): boolean {
+    return this.#arrivals !== undefined
+  }
+
+  /** Returns whether any connection has read something since the last call. */
+  takeHasRead(): boolean {
+    return [...this.#sockets.keys()].filter((socket) => socket.takeHasRead()).length > 0
+  }
+
   pause(): void {
     this.#arrivals ??= []
     for (const [socket, port] of this.#sockets) if (this.#isForClients(port)) socket.freeze()
@@ -78,6 +87,7 @@ class PausableSocket implements Socket {
   /** While frozen, the calls that are held back. */
   #held: (() => unknown)[] | undefined
   #isPausedByOwner = false
+  #hasRead = false
 
   constructor(socket: Socket, forget: () => void) {
     this.remote = socket.remote
@@ -86,6 +96,12 @@ class PausableSocket implements Socket {
     this.usesReserve = socket.usesReserve
     this.#socket = socket
     this.#forget = forget
+  }
+
+  takeHasRead(): boolean {
+    const hasRead = this.#hasRead
+    this.#hasRead = false
+    return hasRead
   }
 
   freeze(): void {
@@ -103,7 +119,10 @@ class PausableSocket implements Socket {
 
   handle(handlers: SocketHandlers): void {
     this.#socket.handle({
-      onData: (chunk) => handlers.onData(chunk),
+      onData: (chunk) => {
+        this.#hasRead = true
+        return handlers.onData(chunk)
+      },
       ...(handlers.space && { space: () => handlers.space!() }),
       onDrain: () => handlers.onDrain(),
       onClose: (error) => {

@@ -373,10 +373,13 @@ export interface BrokerControls {
   restart(): Promise<void>
   /**
    * Makes the broker stop reading from and writing to its clients, as `docker pause` does. Connections stay open, and new
-   * ones are accepted. The controls keep working.
+   * ones are accepted. The controls keep working, but `waitForIdle` resolves only after the pause.
    */
   pause(): Promise<void>
-  /** Ends the pause. `restart`, `clear`, `reset`, `restore` and the end of a fixture's test end it too. */
+  /**
+   * Ends the pause, and resolves when the broker has handled the writes that clients have sent meanwhile. `restart`,
+   * `clear`, `reset`, `restore` and the end of a fixture's test end it too.
+   */
   unpause(): Promise<void>
 }
 

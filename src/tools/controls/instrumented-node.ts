@@ -45,6 +45,7 @@ export function instrumentedNode(
   let admin: OpenAdmin | undefined
   let status: AdminOptions['status']
   let restarting: Promise<void> | undefined
+  let catchingUp: Promise<void> | undefined
   let isStopped = false
 
   const closeAdmin = async (): Promise<void> => {
@@ -92,7 +93,12 @@ export function instrumentedNode(
       ensureAlone('pause')
       ports.pause()
     },
-    unpause: async () => ports.unpause(),
+    unpause: async () => {
+      if (!ports.isPaused) return catchingUp
+      ports.unpause()
+      catchingUp = instruments.catchUp(() => ports.takeHasRead())
+      await catchingUp
+    },
   })
   const instruments: Instruments = new Instruments(system, {
     logger: warnings,
@@ -102,6 +108,7 @@ export function instrumentedNode(
     initialData: () => setup,
     nodes: () => (node.components && !restarting ? [node.components] : []),
     broker: brokerControls,
+    isPaused: () => ports.isPaused,
   })
   let node = create(withInitialData(setup, system, warnings))
   const stopNode = async (): Promise<void> => {

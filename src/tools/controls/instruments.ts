@@ -64,6 +64,8 @@ import { waitForPartition } from './waits/partition-waits.ts'
 
 const DEFAULT_SNAPSHOT = 'default'
 const CREATED_WITHIN_MS = 1000
+/** The time for writes that are under way at a restart, or were held back by a pause. */
+const WRITTEN_WITHIN_MS = 1000
 /** A follower that takes longer is worth a finding. */
 const FINDINGS_WAIT_MS = 3000
 
@@ -90,6 +92,7 @@ export interface InstrumentsOptions {
   readonly faultyNodes?: FaultyNodes
   /** Undefined for a cluster. */
   readonly broker?: BrokerControls
+  isPaused?(): boolean
   /**
    * Controls the chaos runs (tests that inject failures) of an in-process cluster. `chaos.reset` ends the current run,
    * and is called before the cluster is reset.
@@ -131,6 +134,8 @@ export class Instruments {
   readonly #changes = new OrderedTasks<'all'>()
   /** The calls of `produce` that have not ended. */
   #writes = 0
+  /** Resolves after the restarts that have been asked for. */
+  #restarts: Promise<void> | undefined
   #hasWarnedOfClear = false
   #remoteTests: RemoteTests | undefined
   readonly #logger: Pick<Logger, 'warn'> = {
@@ -265,9 +270,39 @@ export class Instruments {
     this.#view.waits.abort()
   }
 
-  /** Runs `work`, during which no broker runs. Waits and resets go on after it. */
+  /** Runs `work`, during which no broker runs. Waits, reads, writes and resets go on after it. */
   duringOutage(work: () => Promise<void>): Promise<void> {
-    return this.#changes.run('all', () => this.#view.waits.suspendedDuring(work))
+    const { waits } = this.#view
+    const done = this.#changes.run('all', async () => {
+      await waits.atMost(WRITTEN_WITHIN_MS, () => this.#writes === 0)
+      await waits.suspendedDuring(work)
+    })
+    const forget = (): void => {
+      if (this.#restarts === restarts) this.#restarts = undefined
+    }
+    const restarts = done.then(forget, forget)
+    this.#restarts = restarts
+    return done
+  }
+
+  /**
+   * Resolves when the writes that clients have sent during a pause are answered, so that none of them outlasts a clear.
+   * @param hasRead returns whether a connection has read something since its last call
+   */
+  async catchUp(hasRead: () => boolean): Promise<void> {
+    const { clock, timers } = this.#system
+    const untilMs = clock.monotonicMs() + WRITTEN_WITHIN_MS
+    const isAnswered = (): boolean =>
+      this.#view
+        .nodes()
+        .flatMap(({ broker }) => [...(broker?.server.connections ?? [])])
+        .every((connection) => this.#comingWrites.unansweredTopics(connection).length === 0)
+    do {
+      await this.#view.waits.atMost(untilMs - clock.monotonicMs(), isAnswered)
+      // The sockets are polled between the ends of two turns.
+      await endOfTurn(timers)
+      await endOfTurn(timers)
+    } while ((hasRead() || !isAnswered()) && clock.monotonicMs() < untilMs)
   }
 
   /** Whether a fault hits requests between nodes. */
@@ -292,10 +327,10 @@ export class Instruments {
 
   async #endDisruptions(): Promise<void> {
     await this.#options.chaos?.reset()
-    await this.#options.broker?.unpause()
     this.#endTest()
     for (const { replicas } of this.#view.stalledBrokers) replicas.fetchers!.release()
     await this.#faults.produceOrder.letThrough(this.#system.timers)
+    await this.#options.broker?.unpause()
   }
 
   /** Options that are no object are left for the wait to refuse. */
@@ -313,14 +348,16 @@ export class Instruments {
 
   #waitForIdle(options: IdleWaitOptions | undefined, idleness = this.#defaults.idleness ?? NO_IDLENESS): Promise<void> {
     const { isStrict = false } = this.#defaults
+    const { isPaused = () => false } = this.#options
     return waitForIdle(
-      { ...this.#sources, clock: this.#system.clock, warnings: this.#idleWarnings, isStrict, idleness },
+      { ...this.#sources, clock: this.#system.clock, warnings: this.#idleWarnings, isStrict, idleness, isPaused },
       this.#withQuiet(this.#timed(withTopicNames(options))),
     )
   }
 
   async #produce(name: string, given: unknown, create?: TopicSettings): Promise<ProducedRecord[]> {
     const view = this.#view
+    while (this.#restarts) await this.#restarts
     this.#idleWarnings.expectWrites()
     this.#notes.hasActivity = true
     this.#writes++

@@ -120,11 +120,11 @@ export class Waits {
     let hasEnded = false
     const looked = Promise.withResolvers<void>()
     const poll = async (): Promise<T> => {
-      let found = await this.#outsideOutage(look)
+      let found = await this.outsideOutage(look)
       if (found === undefined) looked.resolve()
       for (let looks = 0; found === undefined && !hasEnded; looks++) {
         if (looks > 0) await pause(this.#timers, looks < SLOW.afterLooks ? LOOK_AGAIN_MS : SLOW.lookAgainMs)
-        if (!hasEnded) found = await this.#outsideOutage(look)
+        if (!hasEnded) found = await this.outsideOutage(look)
       }
       return found as T
     }
@@ -212,8 +212,9 @@ export class Waits {
     const leftMs = Math.max(Math.round(this.leftMs() ?? Infinity), LEAST_LEFT_MS)
     const timeoutMs = Math.min(ownMs, leftMs)
     const limit = ` after ${timeoutMs} ms${leftMs < ownMs ? ', near the time limit of the test' : ''}`
+    const stateNow = () => (this.#outage ? ['the wait has not ended', 'the broker is restarting'] : [progress()].flat())
     const describe = (when: string) => {
-      const [state, cause] = this.#outage ? ['the wait has not ended', 'the broker is restarting'] : [progress()].flat()
+      const [state, cause] = stateNow()
       return `${state}${when}${cause === undefined ? '' : `: ${cause}`}`
     }
     const tell = (when: string, use: Tell) => {
@@ -238,7 +239,7 @@ export class Waits {
       const wait: PendingWait = {
         report: () => afterLook(() => report(describe(''))),
         abort: (when) => end(reject)(new Error(describe(when))),
-        fail: (cause) => afterLook(() => end(reject)(new Error(`${[progress()].flat()[0]}: ${cause}`))),
+        fail: (cause) => afterLook(() => end(reject)(new Error(`${stateNow()[0]}: ${cause}`))),
       }
       const fail: Tell = (text, history = []) => reject(new WaitTimeout([text, ...history].join('\n')))
       const timeOut = () => end((when: string) => tell(when, fail))(limit)
@@ -274,7 +275,8 @@ export class Waits {
     await done
   }
 
-  async #outsideOutage<T>(look: () => T | Promise<T>): Promise<T> {
+  /** Calls `look` when no restart is under way, and again if one makes it fail. */
+  async outsideOutage<T>(look: () => T | Promise<T>): Promise<T> {
     for (;;) {
       if (this.#outage) await this.#outage
       try {

@@ -1,4 +1,5 @@
 // Needs: bundles
+import { deepEqual } from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { Kafka, logLevel } from 'kafkajs'
@@ -99,6 +100,47 @@ t.test('a paused broker neither reads nor answers, and then goes on with the sam
   await broker.pause()
 })
 
+t.test('what a client has sent during a pause does not outlast a clear or a reset', async (t) => {
+  const test = await TestBroker.start(t, { topics: { orders: {} } })
+  const { broker } = test
+  for (const end of [broker.clear, broker.reset, () => broker.unpause().then(() => broker.clear())]) {
+    const wire = await test.connect('writer')
+    await wire.send(API_KEY.API_VERSIONS, 3, SOFTWARE)
+    await broker.pause()
+    const written = Promise.all(['a', 'b', 'c'].map((value) => test.produce('orders', 0, batchOf([value]), { wire })))
+    await t.rejects(broker.waitForIdle({ groups: [], timeoutMs: 150 }), /the broker is paused.*unpause\(\)/)
+    await end()
+    await written
+    t.same(await broker.messages('orders'), [])
+  }
+  await broker.pause()
+  const idle = broker.waitForIdle({ groups: [] })
+  await broker.unpause()
+  await t.resolves(idle)
+})
+
+t.test('reads and writes of the test go on over a restart, also through HTTP', async (t) => {
+  await using broker = await startBroker({ topics: { orders: { seed: ['seeded'] }, audit: {} }, controls: 0 })
+  let isRestarting = true
+  const restart = broker.restart().finally(() => {
+    isRestarting = false
+  })
+  const repeat = async (call: () => Promise<unknown>): Promise<number> => {
+    let calls = 0
+    for (; isRestarting; calls++) await Promise.all([call(), new Promise(setImmediate)])
+    return calls
+  }
+  const both = [broker, connect(broker.controlsUrl)]
+  const reads = both.flatMap((controls) => [
+    repeat(async () => deepEqual(values(await controls.messages('orders')), ['seeded'])),
+    repeat(() => controls.waitForMessages('orders', ({ value }) => value === 'seeded')),
+  ])
+  const writes = both.map((controls) => repeat(() => controls.produce('audit', ['a'])))
+  await Promise.all([restart, ...reads, ...writes])
+  const [local, remote] = await Promise.all(writes)
+  t.equal((await broker.messages('audit')).length, local! + remote!)
+})
+
 t.test('a process restarts its broker, and still stops cleanly', async (t) => {
   const program = new Program({ args: ['start', '--owned', '--port=0', '--controls=0', '--topic=orders'] })
   const { controls, bootstrap } = JSON.parse(await program.waitFor('it was ready', ({ stdout }) => stdout || null))
@@ -109,6 +151,20 @@ t.test('a process restarts its broker, and still stops cleanly', async (t) => {
   program.child.stdin!.end()
   t.same(await program.exited, { code: 0, signal: null })
   t.notMatch(program.stderr, / (warn|error) /)
+})
+
+t.test('the log still tells what happens after a restart', async (t) => {
+  const program = new Program({ args: ['start', '--port=0', '--controls=0'] })
+  const url = await program.waitFor('it was ready', ({ stdout }) => /controls.*?(http:\S+)/i.exec(stdout)?.[1])
+  const controls = connect(url)
+  for (const topic of ['first', 'second']) {
+    await controls.restart()
+    await controls.produce(topic, ['a'])
+    await t.resolves(
+      program.waitFor('it told of the topic', ({ stderr }) => stderr.includes(`topic ${topic} was created`)),
+    )
+  }
+  await program.kill()
 })
 
 t.test('a cluster refuses the controls of a single broker', async (t) => {

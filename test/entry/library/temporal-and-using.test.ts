@@ -1,5 +1,7 @@
 import t from 'tap'
+import { createSystem } from '../../../src/base/system/create-system.ts'
 import { connect, startBroker } from '../../../src/index.ts'
+import { chaosSettings } from '../../../src/tools/chaos/options.ts'
 
 const duration = (like: Temporal.DurationLike) => Temporal.Duration.from(like)
 const SHORT = duration({ milliseconds: 7 })
@@ -40,6 +42,11 @@ for (const where of ['in this process', 'over HTTP'])
     const plain = { value: 'a', timestamp: Temporal.Now.plainDateTimeISO() as never }
     await t.rejects(controls.produce('orders', [plain]), /PlainDateTime, which is no exact time/)
   })
+
+t.test('chaos takes a Temporal.Duration', async (t) => {
+  const options = { duration: duration({ minutes: 2 }), patience: duration({ seconds: 30 }) }
+  t.match(chaosSettings(options, createSystem().random), { durationMs: 120_000, patienceMs: 30_000 })
+})
 
 t.test('options and configs take a Temporal.Duration', async (t) => {
   const topics = { orders: { config: { 'retention.ms': duration({ hours: 1 }) }, seed: ['old'] } }

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { setTimeout as work } from 'node:timers/promises'
 import t from 'tap'
 import { Fixture } from '../../../src/entry/runners/fixture.ts'
-import type { Running } from '../../../src/index.ts'
+import type { Running, RunningBroker } from '../../../src/index.ts'
 import { clientOf, QUICK, valuesOf } from '../../tools/controls/setup.ts'
 import { until } from '../../until.ts'
 import { type Body, BROKER, billingWith, openFixture, startReader } from './setup.ts'
@@ -51,6 +51,19 @@ for (const between of ['clear', 'reset'] as const)
     t.same([await run(leavesWork), await run(bills('b'))], [undefined, undefined])
     t.notMatch(stderr(), / warn /)
   })
+
+t.test('a test that ends during a pause or after a restart leaves nothing to the next', async (t) => {
+  const { run } = await openFixture(t, { services: { billing }, waitTimeoutMs })
+  for (const control of ['pause', 'restart'] as const) {
+    const interrupts: Body = async (broker) => {
+      await broker.produce('orders', ['left'])
+      // kafkajs repeats a commit that a restart has cut off only with its next record.
+      if (control === 'restart') await broker.waitForNoLag('billing')
+      await (broker as RunningBroker)[control]()
+    }
+    t.same([await run(interrupts), await run(bills(control))], [undefined, undefined])
+  }
+})
 
 t.test('there is a quiet time only beside a service or a group that has no idle', async (t) => {
   const exact = { billing: { start: billingWith().billing, idle: true } } as const

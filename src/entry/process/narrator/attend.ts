@@ -21,6 +21,8 @@ export interface Stage {
   readonly options: Pick<ProcessOptions, 'owned' | 'isBesideCommand' | 'clientDir'>
   readonly logger: Logger
   readonly end: ProcessShutdown
+  /** Calls `listener` each time that the controls have restarted the only node, which then has a new journal. */
+  afterRestart?(listener: () => void): void
 }
 
 /** Tells `listener`, in place of an earlier one, the kind of each fact that a broker of this process notes. */
@@ -64,4 +66,5 @@ export function attend(stage: Stage): void {
   }
   if (hasOthers) begin()
   else listen(stage, begin)
+  stage.afterRestart?.(() => (narrator ? narrator.wake() : begin()))
 }

@@ -56,6 +56,10 @@ export class Narrator {
     }
   }
 
+  wake(): void {
+    this.#noted('restarted')
+  }
+
   async #round(): Promise<void> {
     const { logger, end } = this.#stage
     this.#hasNews = false

@@ -56,6 +56,7 @@ export interface IdleSources extends GroupSources {
   readonly warnings: IdleWarnings
   readonly isStrict: boolean
   readonly idleness: Idleness
+  isPaused(): boolean
 }
 
 export async function waitForIdle(sources: IdleSources, options: Named<IdleWaitOptions> = {}): Promise<void> {
@@ -157,6 +158,10 @@ class IdleWait {
   async #obstacle(): Promise<Cause | undefined> {
     const { view, clock, coming } = this.#sources
     const notQuiet = (): string => `there were no ${this.#quietMs} ms without writes${this.#lastWrite}`
+    if (this.#sources.isPaused()) {
+      this.#quiet = undefined
+      return 'the broker is paused, and does not see what clients send: call unpause() first'
+    }
     const running = this.#quiet
     const isRunning = running !== undefined && !hasPassed(running, clock.monotonicMs())
     if (isRunning && !(view.hasBroker && this.#noteWrite(running, endsOf(view, running.topics)))) return notQuiet

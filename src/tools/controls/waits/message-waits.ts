@@ -57,14 +57,16 @@ export async function messagesOf(
   typed?: Convert,
 ): Promise<StoredMessage[]> {
   const latest = wantsLatest(options, typed ? [] : ['decode'])
-  const convert = typed ?? decoderOf(view, topic, options.decode && 'schemas')
   const read = async (ranges: readonly LogRange[]): Promise<StoredMessage[]> => {
     const messages: StoredMessage[] = []
     for await (const page of latest ? latestPages(await foldLatest(ranges)) : committedPages(ranges))
       messages.push(...page)
     return messages
   }
-  return convert(await readAtLeaders(view, wholeLogs(await currentPartitions(view, topic, { latest })), read))
+  return view.waits.outsideOutage(async () => {
+    const convert = typed ?? decoderOf(view, topic, options.decode && 'schemas')
+    return convert(await readAtLeaders(view, wholeLogs(await currentPartitions(view, topic, { latest })), read))
+  })
 }
 
 function ensureDecodable(view: ClusterView, topic: string, decoding: Decoding | undefined): void {
@@ -162,7 +164,9 @@ export class PagedReads {
     const { view } = this.#sources
     ensureDecodable(view, topic, options.decode)
     if (options.count === undefined)
-      return this.#pagesOf(wholeLogs(await currentPartitions(view, topic, options)), options)
+      return view.waits.outsideOutage(async () =>
+        this.#pagesOf(wholeLogs(await currentPartitions(view, topic, options)), options),
+      )
     const { partitions, latest } = await waitForCount(this.#sources, topic, options.count, options)
     return this.#pagesOf(wholeLogs(partitions), options, latest)
   }
@@ -175,7 +179,8 @@ export class PagedReads {
     const follower = this.#followers.get(cursor ?? 0) ?? new TopicFollower()
     this.#followers.delete(cursor ?? 0)
     // A reset deletes the topic for a moment.
-    const { isWhole, ranges } = follower.newsOf(view.findTopic(topic) ? await currentPartitions(view, topic) : [])
+    const current = () => (view.findTopic(topic) ? currentPartitions(view, topic) : [])
+    const { isWhole, ranges } = follower.newsOf(await view.waits.outsideOutage(current))
     this.#followers.set(++this.#lastCursor, follower)
     return { cursor: this.#lastCursor, isWhole, ...(await this.#pagesOf(ranges, options)) }
   }
