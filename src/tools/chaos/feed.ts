@@ -69,12 +69,17 @@ export class Feed {
       await applied(this.#view, ({ topics }) => topics.byName.has(topic))
     }
     this.#records = await this.#schemas.withSubjects(topic, this.#source.records ?? (await this.#madeUp()))
-    await this.#prepareWrite(
-      await this.#schemas.encode(
+    const encodedWith = (number: number) =>
+      this.#schemas.encode(
         topic,
-        this.#records.map((record, at) => numbered(record, this.#lastNumber + at + 1)),
-      ),
-    )
+        this.#records.map((record) => numbered(record, number)),
+      )
+    await this.#prepareWrite(await encodedWith(1))
+    // The first number follows the clock, and whether a feed is accepted must not.
+    await encodedWith(NUMBERS_PER_FEED - 1).catch((cause) => {
+      const advice = `${PLACEHOLDER} has up to eight digits, so give this place a fixed number or a wider type`
+      throw new RangeError(`${cause.message}; ${advice}`, { cause })
+    })
   }
 
   /**

@@ -70,7 +70,11 @@ t.test("a feed is framed by its topic's schema, and a field of a framed record c
   scene.recordWith({ match: 'field:id=key' })
   await t.rejects(
     feedFirst(scene, { topic: 'orders', records: `${LINE}\n{"value":{"id":"x"}}` }, 1),
-    /line 2: the value cannot be encoded by orders-value/,
+    /line 2: the value cannot be encoded by orders-value(?!.*digits)/,
+  )
+  await t.rejects(
+    feedFirst(scene, { topic: 'orders', records: '{"value":{"id":{{n}}00}}' }, 1),
+    /line 1: .*expected an int.*; \{\{n\}\} has up to eight digits/,
   )
   await feedFirst(scene, { topic: 'orders', records: LINE }, 2)
   await feedFirst(scene, { topic: scene.output }, 1)
