@@ -6,17 +6,31 @@ import { giveBack } from '../../base/slabs.ts'
 import type { Log, ReadOptions } from '../../log/log.ts'
 import type { SliceToSend } from '../../log/operations/read/log-reader.ts'
 
-/** Like `Log.readToSend`, but returns only empty batches if nothing readable follows them. */
+/**
+ * Like `Log.readToSend`, but returns only empty batches if nothing readable follows them.
+ * @param takesCutBatch true for a client that learns from a cut-off first batch that its limit is too low
+ */
 export function readPastEmpty(
   log: Log,
   options: ReadOptions,
   acceptsRange: AcceptsRange | undefined,
+  takesCutBatch = false,
 ): SliceToSend | Promise<SliceToSend> {
   const readOn = async (first: SliceToSend): Promise<SliceToSend> => {
     let slice = first
     for (let offset = endOfEmpty(slice); offset < options.upTo; offset = endOfEmpty(slice)) {
-      giveBack(slice.records)
-      slice = await log.readToSend({ ...options, offset }, acceptsRange)
+      let unused = slice
+      try {
+        const next = await log.readToSend({ ...options, offset }, acceptsRange)
+        // Without the empty batches, each later Fetch would read them all again.
+        if (next.bytes === 0 || (next.firstBatchIncomplete && !takesCutBatch)) {
+          unused = next
+          return slice
+        }
+        slice = next
+      } finally {
+        giveBack(unused.records)
+      }
     }
     return slice
   }

@@ -402,7 +402,7 @@ class ReadPass {
       const acceptsRange = needsBytes ? undefined : this.#request.acceptsRange
       const read = isReplica
         ? partition.log.readToSend(options, acceptsRange)
-        : readPastEmpty(partition.log, options, acceptsRange)
+        : readPastEmpty(partition.log, options, acceptsRange, this.#request.apiVersion < SINCE.wholeBatch)
       if (!(read instanceof Promise)) return fill(read)
       if (remoteWaitMs === undefined) this.#reserve(this.#expectedBytes(partition, maxBytes))
       const mark = takeMark()

@@ -43,3 +43,16 @@ t.test('a consumer gets only empty batches if no record follows them', async (t)
       t.strictSame(offsets, expected, shape)
     }
 })
+
+t.test('a consumer still advances by the empty batches if the next record exceeds its limit', async (t) => {
+  for (const shape of ['--r', '--|r'])
+    for (const isCached of [true, false]) {
+      const w = logOf(shape)
+      if (!isCached) w.forgetTail()
+      const options = { offset: 0, maxBytes: BATCH_OVERHEAD, upTo: 3, minOneBatch: false }
+      const { records, firstBatchIncomplete } = await readPastEmpty(w.log, options, undefined)
+      const offsets = [...batches(Buffer.concat(buffersOf(records)))].map(({ baseOffset }) => baseOffset)
+      t.strictSame([offsets, firstBatchIncomplete], [[1], false], shape)
+      t.has(await readPastEmpty(w.log, options, undefined, true), { firstBatchIncomplete: true }, 'Fetch v0 to v2')
+    }
+})
