@@ -181,3 +181,18 @@ t.test('a log that begins anew below its former start keeps no mark that would h
   for (const file of [STARTS, EPOCHS]) disk.remove(file)
   t.equal(await startOn(disk), 0)
 })
+
+t.test('a start after retention does not sync the directory of the log', async (t) => {
+  const disk = await stopped()
+  const manager = await start(disk)
+  const log = manager.get('t', 0)!
+  log.roll()
+  log.highWatermark = 6
+  log.advanceLogStart(6)
+  log.applyRetention()
+  t.equal(log.segments[0]!.baseOffset, 6)
+  await manager.shutdown(8n)
+  const syncs = t.capture(disk, 'syncDir', disk.syncDir)
+  t.equal(await startOn(disk), 6)
+  t.notOk(syncs().some(({ args }) => args[0] === '/a/t-0'))
+})

@@ -166,7 +166,9 @@ class Loader {
     if (this.#segments.count > 0 && this.#readEndOffset() < survey.checkpointedStart) this.#dropAll()
     if (this.#segments.count === 0) this.#createFirst(survey.emptyAt)
     survey.mark?.renew(this.#segments.first.baseOffset, Number.isFinite(survey.remoteRange?.end))
-    survey.startMark?.set(survey.logStartOffset > this.#segments.first.baseOffset ? survey.logStartOffset : 0)
+    // The mark that retention has left is right, and its removal would cost a sync for each log.
+    if (survey.startMark?.offset !== survey.logStartOffset)
+      survey.startMark?.set(survey.logStartOffset > this.#segments.first.baseOffset ? survey.logStartOffset : 0)
     survey.unsyncedMarks?.update(this.#segments.all)
     this.#endOffset = this.#readEndOffset()
     truncated?.add(savedEpochs, this.#endOffset, survey.facts.recoveryPoint)
