@@ -3,18 +3,17 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { KafkaContainer } from '@testcontainers/kafka'
-import { Wait } from 'testcontainers'
 
 const [image, client, secrets] = process.argv.slice(2)
 const SECURE_PORT = 9096
 
 const container = new KafkaContainer(image)
-// By default, Testcontainers reports a Kafka container as started before the broker listens. This happens with every
+// Version 12.2 of the module ignores each wait strategy, and returns before the broker listens. This happens with every
 // Kafka image, not only with Odradek's. The client's first connection may therefore fail. The flag -E makes kcat
 // connect again, as most clients do.
-const options = secrets === undefined ? ['-E'] : []
+const options = ['-E']
 if (secrets !== undefined) {
-  container.withWaitStrategy(Wait.forHealthCheck()).withSaslSslListener({
+  container.withSaslSslListener({
     port: SECURE_PORT,
     sasl: { mechanism: 'SCRAM-SHA-512', user: { name: 'alice', password: 'secret' } },
     keystore: {
