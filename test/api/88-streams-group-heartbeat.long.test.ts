@@ -6,14 +6,27 @@ import { compareTranscripts } from './consumer-group-player.ts'
 import { type RequestOf, TestBroker } from './harness.ts'
 import { joinOf, STREAMS_COMMANDS } from './streams-commands.ts'
 
+/** A member that repeats a heartbeat with its previous epoch has missed a response, and gets its assignment again. */
+const withRepeatedAssignment = (transcript: string) =>
+  transcript.replace(
+    /smaller member epoch.*\n> streams a 2 active=0:0,1\n.*? status=\[\] /,
+    '$&activeTasks=[{subtopologyId=0 partitions=[0 1]}] standbyTasks=[] warmupTasks=[] ',
+  )
+
 t.test('the responses and stored records of streams groups match those recorded from Apache Kafka', (t) =>
-  compareTranscripts(t, 'streams-group-transcripts', STREAMS_COMMANDS, {
-    'group.streams.assignment.interval.ms': 0,
-    'group.streams.initial.rebalance.delay.ms': 0,
-    'group.streams.heartbeat.interval.ms': 5000,
-    'group.streams.max.size': 3,
-    'group.consumer.heartbeat.interval.ms': 5000,
-  }),
+  compareTranscripts(
+    t,
+    'streams-group-transcripts',
+    STREAMS_COMMANDS,
+    {
+      'group.streams.assignment.interval.ms': 0,
+      'group.streams.initial.rebalance.delay.ms': 0,
+      'group.streams.heartbeat.interval.ms': 5000,
+      'group.streams.max.size': 3,
+      'group.consumer.heartbeat.interval.ms': 5000,
+    },
+    withRepeatedAssignment,
+  ),
 )
 
 type Heartbeat = RequestOf<typeof API_KEY.STREAMS_GROUP_HEARTBEAT>

@@ -40,8 +40,15 @@ const CONFIG = { 'broker.rack': RACK, 'offsets.topic.num.partitions': 1, 'group.
 /**
  * Replays the transcripts in the folder `name`, and checks that this broker produces the same responses and records as
  * Apache Kafka 4.4.0.
+ * @param withDifferences adds the deliberate differences to a transcript
  */
-export async function compareTranscripts(t: Test, name: string, commands: Commands, config: object): Promise<void> {
+export async function compareTranscripts(
+  t: Test,
+  name: string,
+  commands: Commands,
+  config: object,
+  withDifferences = (text: string) => text,
+): Promise<void> {
   const folder = new URL(`${name}/`, import.meta.url)
   // To record the expected responses again, start an empty Apache Kafka broker on 127.0.0.1 with the settings of the
   // `TestBroker` below. Then run the test with APACHE_KAFKA set to that broker's port.
@@ -60,7 +67,7 @@ export async function compareTranscripts(t: Test, name: string, commands: Comman
     const lines = expected.split('\n').flatMap((line) => (line.startsWith('> ') ? [line.slice(2)] : []))
     const found = await player.play(file, lines)
     if (kafkaPort) writeFileSync(new URL(file, folder), found)
-    else t.equal(found, expected, file.replace('.txt', '').replaceAll('-', ' '))
+    else t.equal(found, withDifferences(expected), file.replace('.txt', '').replaceAll('-', ' '))
   }
 }
 

@@ -15,6 +15,7 @@ export const KNOWN = {
       [FOR_EVENTS]: [1, 8, 17, 20, 21, 22, 26, 28, 32, 36, 46, 50, 70, 71, 88, 107, 156, 157, 176, 247],
       'a failover lost the rebalance of a downgrade': [18],
       'a power failure undid a cut that a kill had left unsynced': [15410227],
+      'a streams member missed the loss of a task that it had yet to start': [16210017],
       "a group's committed epoch was behind its log": [9087],
       'a follower of a compacted log ignored its leader epochs': [9840080],
     },

@@ -112,6 +112,15 @@ t.test(
   },
 )
 
+t.test('a member that has missed the loss of a task which it had yet to start gets its assignment again', async (t) => {
+  const g = await Harness.start({ config })
+  const { memberEpoch } = await beat(g, 'a', 0)
+  await beat(g, 'b', 0)
+  const { activeTasks } = await beat(g, 'a', memberEpoch, owning(''))
+  t.notSame(activeTasks, tasksOf('0:0,1,2'))
+  t.same((await beat(g, 'a', memberEpoch, { ...owning(''), activeTasks })).activeTasks, activeTasks)
+})
+
 t.test(
   'if the write to __consumer_offsets fails when the first member joins a streams group, neither the group nor its topology is created',
   async (t) => {

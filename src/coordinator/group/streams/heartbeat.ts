@@ -106,7 +106,7 @@ export function heartbeatStreamsGroup(shard: GroupShard, command: HeartbeatComma
     taskOffsetIntervalMs: env.setting(groupId, 'streams.task.offset.interval.ms'),
     acceptableRecoveryLag: lag < INT64_MAX ? lag : INT64_MAX,
     status: status.filter((one) => one !== undefined),
-    ...((hasNewTasks || mayLackAssignment(command, member)) && assignedTasks(member)),
+    ...((hasNewTasks || mayLackAssignment(command, before)) && assignedTasks(member)),
     // This epoch rises when the group's interactive query endpoints change. If this heartbeat creates the group,
     // `group` is only a temporary object. In that case report 0, the epoch at which the stored group will start.
     endpointInformationEpoch: shard.streams(groupId) ? group.endpointEpoch : 0,
@@ -184,11 +184,11 @@ function maybeRebalance({ change, topology, metadataHash, layout }: Admitted, me
 }
 
 /**
- * Returns whether to send a member its assignment again. If the member still reports its old tasks, the earlier
- * response may have been lost. Apache Kafka does not resend, which leaves the member waiting for the next rebalance.
+ * Returns whether to send a member its assignment again. If the member has an earlier epoch or other tasks, a response
+ * may have been lost. Apache Kafka does not resend, so the member may lack a task, or start one that has moved on.
  */
 function mayLackAssignment(command: HeartbeatCommand, { current }: Member): boolean {
-  if (command.memberEpoch === EPOCH.JOIN) return true
+  if (command.memberEpoch === EPOCH.JOIN || command.memberEpoch !== current.epoch) return true
   const report = reportOf(command)
   if (report === null) return false
   return ROLES.some((role) => !samePartitions(fromTaskList(report[role]), withoutEpochs(current.assigned[role])))
