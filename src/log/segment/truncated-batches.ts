@@ -102,6 +102,11 @@ export class TruncatedBatches {
     if (changed.length > 0) this.#write({ sync: changed.some(({ isReplaced }) => isReplaced) })
   }
 
+  /** Syncs the file without waiting for a flush. */
+  syncNow(): void {
+    if (this.#ranges.length > 0) this.#write({ sync: true })
+  }
+
   #write({ sync }: { sync: boolean }): void {
     if (!sync) this.onUnsynced?.()
     this.#file.saveNow(this.#ranges, { sync })

@@ -4,6 +4,7 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { findProblems } from '../../../src/log/dirs/find-problems.ts'
 import { SIDE_FILES, segmentFile } from '../../../src/log/file-names.ts'
+import { TruncatedBatches } from '../../../src/log/segment/truncated-batches.ts'
 import { pieceOf } from '../../../src/log/state/damage/copies.ts'
 import { examineLog } from '../../../src/log/state/load/examine.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
@@ -149,6 +150,23 @@ t.test('a start finds such batches in the active segment, also if their replacem
       t.equal((await start(w)).logEndOffset, 5)
     }
   }
+})
+
+t.test('batches that were found to be back stay damaged after a power failure before any flush', async (t) => {
+  const w = new LogWorld({ 'internal.segment.bytes': 4 * BATCH_BYTES })
+  fill(w, 7, 2)
+  await w.log.flush()
+  const before = w.disk.peek(FILE)
+  await w.log.truncate({ kind: 'cut', to: 5 })
+  // No flush gets to the file.
+  t.capture(TruncatedBatches.prototype, 'save', () => Promise.resolve(false))
+  fill(w, 12, 4)
+  w.disk.tamper(FILE, before)
+  await w.log.repair.examine(w.log.segments[1]!)
+  t.same(holesOf(w.log), [{ from: 5, to: 8 }])
+  w.log.abandon()
+  w.disk.crash('journaled')
+  t.same(holesOf(w.open())[0], { from: 5, to: 8 })
 })
 
 t.test('no order of truncations, fetches and crashes makes a healthy log look damaged', async (t) => {

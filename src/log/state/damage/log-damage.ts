@@ -8,6 +8,7 @@ import { SIDE_FILES } from '../../file-names.ts'
 import { type LogHome, SideFile } from '../../files/side-file.ts'
 import type { Segment } from '../../segment/segment.ts'
 import type { Segments } from '../../segment/segments.ts'
+import type { TruncatedBatches } from '../../segment/truncated-batches.ts'
 import type { SegmentGaps } from '../side-files/segment-gaps.ts'
 import type { UncheckedGaps } from '../side-files/unchecked-gaps.ts'
 import { LostEnds } from './lost-ends.ts'
@@ -29,6 +30,12 @@ export const isDoubtful = (range: DamagedRange): boolean => range.mayBeCompacted
 
 export const isAmong = ({ start, end }: Offsets, ranges: readonly Offsets[]): boolean =>
   ranges.some((other) => other.start <= start && end <= other.end)
+
+interface Parts {
+  readonly segments: Segments
+  readonly gaps: SegmentGaps
+  readonly truncated?: TruncatedBatches | undefined
+}
 
 const MAX_LAST_REPAIRS = 100
 /** This entry of `damage-checkpoint` has no offsets, so earlier releases ignore it. */
@@ -61,16 +68,18 @@ export class LogDamage {
   readonly #logger: Logger
   readonly #segments: Segments
   readonly #gaps: SegmentGaps
+  readonly #truncated: TruncatedBatches | undefined
   readonly #file: SideFile<GapList>
   readonly #unansweredFile: SideFile<readonly number[]>
   readonly #proven: Offsets[] = []
   #lastGivenUp: readonly (Offsets & { readonly at: Mark })[] | undefined
   #ranges: readonly DamagedRange[] = []
 
-  constructor(logger: Logger, home: LogHome, { segments, gaps }: { segments: Segments; gaps: SegmentGaps }) {
+  constructor(logger: Logger, home: LogHome, { segments, gaps, truncated }: Parts) {
     this.#logger = logger
     this.#segments = segments
     this.#gaps = gaps
+    this.#truncated = truncated
     this.#file = new SideFile(home, SIDE_FILES.damage)
     this.#unansweredFile = new SideFile(home, SIDE_FILES.unanswered)
     this.losses = new LostEnds(home, logger)
@@ -183,6 +192,8 @@ export class LogDamage {
   save(): void {
     this.isHalfCopied &&= this.#ranges.length > 0
     const gaps = this.isHalfCopied ? [...this.#ranges, HALF_COPIED] : this.#ranges
+    // A start scans the listed ranges again. Without that file, it would take truncated batches there for intact.
+    if (gaps.length > 0) this.#truncated?.syncNow()
     this.#file.saveNow(gaps.length === 0 ? undefined : { gaps, isVerified: !this.#ranges.some(isDoubtful) })
     if (gaps.length === 0) this.#unansweredFile.saveNow(undefined)
   }
