@@ -49,7 +49,8 @@ export const KNOWN = {
       'a node did not start without its unsynced first segment': [9980062],
       'a repair brought a deleted key back': [9980458, 10030487],
       'a follower kept a compacted batch of another history': [9990269],
-      'a truncated batch passed as intact': [10000413],
+      'a truncated batch passed as intact': [10000413, 15601658],
+      'the retry of the batch before an accepted loss was refused': [15601451],
       'a hand-over reported damage on a healthy log': [10020266],
       'a search by time found nothing during a change of leader': [10040417],
       'a checker blamed a node for an injected fault': [

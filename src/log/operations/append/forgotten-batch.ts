@@ -8,6 +8,7 @@ import type { Segment } from '../../segment/segment.ts'
 import { SuspectedDamage } from '../../segment/suspected-damage.ts'
 import type { LogState } from '../../state/log-state.ts'
 import { producerBatchOf } from '../../state/producers/producer-entry.ts'
+import type { ProducerState } from '../../state/producers/producer-state.ts'
 
 /** Batches that were in flight together lie close together. The search blocks the event loop, so it ends here. */
 const SEARCHED_BYTES = 8 * MIB
@@ -15,9 +16,8 @@ const SEARCHED_BYTES = 8 * MIB
 /** Searches the log for a retried batch that a producer snapshot without its `.batches` file has left out (ADR 43). */
 export function findForgotten(log: LogState, retry: BatchView): ProducerBatch | undefined {
   const { producers, segments } = log
-  if (producers.unlistedTo === 0) return undefined
-  const end = producers.producers.get(retry.producerId)?.oldestAfter(retry)?.lastOffset ?? producers.unlistedTo
-  if (end >= producers.unlistedTo) return undefined
+  const end = searchEnd(producers, retry)
+  if (end === 0) return undefined
   let leftBytes = SEARCHED_BYTES
   function* search(segment: Segment): Reading<ProducerBatch | undefined> {
     const { offsetIndex, writtenBytes } = segment
@@ -39,6 +39,16 @@ export function findForgotten(log: LogState, retry: BatchView): ProducerBatch | 
     if (!(error instanceof SuspectedDamage)) throw error
   }
   return undefined
+}
+
+/** Returns the offset below which the batch may lie, or 0 if the producer state would know it. */
+function searchEnd({ producers, unlistedTo }: ProducerState, retry: BatchView): number {
+  const entry = unlistedTo === 0 ? undefined : producers.get(retry.producerId)
+  if (entry?.epoch !== retry.producerEpoch) return 0
+  // An accepted loss has taken the only known batch, unless a marker has begun this epoch.
+  if (entry.batches.length === 0) return retry.isTransactional && retry.baseSequence === 0 ? 0 : unlistedTo
+  const end = entry.oldestAfter(retry)?.lastOffset ?? unlistedTo
+  return end < unlistedTo ? end : 0
 }
 
 const isSame = (stored: BatchView, retry: BatchView): boolean =>

@@ -407,13 +407,9 @@ t.test('the retry of a batch whose loss was accepted is not acknowledged as a du
     await w.log.flush()
     flip(w, fileOf(0), BATCH_BYTES + 100)
     await acceptLoss(w.reopenUnclean())
-    if (restarts) {
-      w.reopenUnclean()
-      t.throws(() => w.append(sent(1)), { code: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER })
-    } else {
-      w.append(sent(1))
-      t.equal(w.log.logEndOffset, 10, 'it follows the last batch that is left, so it is stored again')
-    }
+    if (restarts) w.reopenUnclean()
+    w.append(sent(1))
+    t.equal(w.log.logEndOffset, 10, 'it follows the last batch that is left, so it is stored again')
   }
 })
 

@@ -7,7 +7,8 @@ import { ErrorCode } from '../../../../protocol/errors.ts'
 import { BatchField, BatchView } from '../../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../../protocol/records/build.ts'
 import { segmentFile } from '../../../../src/log/file-names.ts'
-import { batch, DIR, failOn, LogWorld, NOW_MS } from '../../world.ts'
+import { acceptLoss } from '../../../../src/log/operations/repair/accept-loss.ts'
+import { batch, DIR, failOn, flipBit, LogWorld, NOW_MS } from '../../world.ts'
 
 const sent = (baseSequence: number, producerId = 7) =>
   batch({ producerId, producerEpoch: 0, baseSequence, timestamp: NOW_MS + (baseSequence % 1000) })
@@ -131,6 +132,29 @@ t.test('without the file, a retry is found in the log, also across a roll and a 
     sequences.map((sequence) => w.append(sent(sequence))),
     [1, 3, 4].map((firstOffset) => ({ firstOffset, duplicate: true })),
   )
+})
+
+t.test('after an accepted loss and a restart, only the retries of intact batches are duplicates', async (t) => {
+  for (const hasFiles of [true, false]) {
+    const w = new LogWorld()
+    for (const sequence of [0, 1, 2, 3]) {
+      w.append(sent(sequence))
+      if (sequence > 0) w.log.roll()
+    }
+    w.append(batch())
+    await w.log.close()
+    if (!hasFiles) for (const name of batchFiles(w)) w.disk.lose(`${DIR}/${name}`)
+    for (const offset of [2, 3]) flipBit(w.disk, fileAt(offset, '.log'), 70)
+    await w.open({ clean: true, recoveryPoint: 5 }).repair.examineBelow(4)
+    await acceptLoss(w.log)
+    await w.reopenClean()
+    t.match(
+      [0, 1].map((sequence) => w.append(sent(sequence))),
+      [0, 1].map((firstOffset) => ({ firstOffset, duplicate: true })),
+    )
+    if (hasFiles) t.equal(w.append(sent(2)).firstOffset, 5)
+    else t.throws(() => w.append(sent(2)), OUT_OF_ORDER)
+  }
 })
 
 t.test('a batch that was overtaken, and never stored, is still refused', async (t) => {
