@@ -3,6 +3,7 @@ import { LogDirError } from '../../../src/log/dirs/log-dirs.ts'
 import { partitionDirName, type TopicPartition } from '../../../src/log/file-names.ts'
 import type { Log } from '../../../src/log/log.ts'
 import { AcceptedLoss } from '../../../src/log/state/damage/accepted-loss.ts'
+import { isDoubtful } from '../../../src/log/state/damage/log-damage.ts'
 import { resolveConfig } from '../../../src/node/config/config.ts'
 import { acceptStorageLoss } from '../../../src/node/storage/accept-storage-loss.ts'
 import { DamagedMetadataError } from '../../../src/quorum/damage/metadata-damage.ts'
@@ -112,10 +113,12 @@ export class Operator {
 
   /** Leaves the request that the command leaves for a running node, once no replica is left that could be copied whole. */
   #maybeAcceptMix(node: SimNode, { topic, partition, dir, damage }: Log): boolean {
-    const { isr } = node.components!.broker!.replicas.partition(topic, partition)!
-    const isOfNoHelp = ({ id, components }: SimNode): boolean => {
-      const replica = components?.logs.get(topic, partition)
-      return replica !== undefined && (replica.damage.ranges.length > 0 || !isr.includes(id))
+    const isOfNoHelp = (other: SimNode): boolean => {
+      const replica = other.components?.logs.get(topic, partition)
+      if (replica === undefined) return false
+      // A follower cannot fetch past the damage of its leader.
+      const isStuck = damage.ranges.some(({ end }) => replica.logEndOffset < end)
+      return other === node || isStuck || !replica.damage.ranges.every(isDoubtful)
     }
     const request = new AcceptedLoss(node.disk, dir)
     if (damage.ranges.length === 0 || request.exists || !this.#world.nodes.every(isOfNoHelp)) return false
