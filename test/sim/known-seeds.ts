@@ -16,6 +16,7 @@ export const KNOWN = {
       'a failover lost the rebalance of a downgrade': [18],
       'a power failure undid a cut that a kill had left unsynced': [15410227],
       'a streams member missed the loss of a task that it had yet to start': [16210017],
+      "a follower in development reported a gap before its leader's log start as a loss": [16210424],
       "a group's committed epoch was behind its log": [9087],
       'a follower of a compacted log ignored its leader epochs': [9840080],
     },

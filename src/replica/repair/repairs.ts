@@ -258,7 +258,9 @@ export class Repairs {
     const command = acceptLossCommand(dirname(log.dir), isDevelopment ? undefined : log)
     const reason = `no replica has them; to accept their loss, run "${command}"`
     if (job.pauseMs > 0) log.damage.obstacle = reason
-    if (job.problem === reason || (!isDevelopment && log.damage.ranges.every(isDoubtful))) return
+    // A follower's gap may lie before its leader's log start, which its next fetch tells it.
+    const reportsDoubt = isDevelopment && partition.isLeader
+    if (job.problem === reason || (!reportsDoubt && log.damage.ranges.every(isDoubtful))) return
     job.problem = reason
     const lost = offsetsOf(log.damage.ranges)
     const message = `${basename(log.dir)} has lost the records at ${/[-,]/.test(lost) ? 'offsets' : 'offset'} ${lost}, and readers stop there. To accept the loss, run: ${command}`
