@@ -97,11 +97,15 @@ export async function withBroker<T>(
 }
 
 /** Starts a baseline server (raw.ts), which answers requests without parsing them. */
-export function startRaw(kind: 'sink' | 'pump' | 'echo', options: object): Promise<Target> {
-  const child = fork(fileURLToPath(new URL('./raw.ts', import.meta.url)), [kind, JSON.stringify(options)])
+export const startRaw = (kind: 'sink' | 'pump' | 'echo', options: object): Promise<Target> =>
+  startServer(new URL('./raw.ts', import.meta.url), [kind, JSON.stringify(options)])
+
+/** Starts a program that sends its port to its parent. */
+export function startServer(program: URL, args: readonly string[]): Promise<Target> {
+  const child = fork(program, args)
   return new Promise((resolve, reject) => {
     child.once('error', reject)
-    child.once('exit', (code) => reject(new Error(`the raw server ${kind} exited with ${code}`)))
+    child.once('exit', (code) => reject(new Error(`${fileURLToPath(program)} exited with ${code}`)))
     child.once('message', (port) => {
       child.removeAllListeners('exit')
       resolve({ address: `127.0.0.1:${port}`, pid: child.pid!, stop: () => endOf(child, 'SIGKILL') })

@@ -64,7 +64,7 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
                     compares with Apache Kafka on three brokers that are 20 ms apart (default: 3 rounds of 3 seconds);
                     exits with 1 if a row is below 0.9 of Apache Kafka's, or a request fails
        npm run bench -- compare large [PART OF A NAME ...] [--against COMMIT] [options]
-                    compares large batches and compaction with Apache Kafka, with and without codec threads, and also with COMMIT
+                    compares large batches and compaction with Apache Kafka and with their floor, with and without codec threads, and also with COMMIT
                     (default: 3 rounds of 2 seconds, and 150 MB to compact)
 
   COMMIT may also be the path of a clone that is built. CASE may also be the name of a file in bench/*/cases.

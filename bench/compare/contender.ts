@@ -18,7 +18,7 @@ export type Figures = Readonly<Record<string, number>>
 const QUIET_SHARE = 0.15
 const MAX_SETTLING_MS = 20_000
 
-type Processes = Pick<Contender, 'all'>
+export type Processes = Pick<Contender, 'all'>
 
 const sum = ({ all }: Processes, figure: (pid: number) => number | null): number =>
   all.reduce((total, { pid }) => total + (figure(pid) ?? Number.NaN), 0)

@@ -36,7 +36,7 @@ export function writePages(results: Results): void {
 /** Writes the tables of `compare large`. @param command has measured them */
 export function writeLargeParts({ build, large }: Results, command: string): void {
   const origin = `From \`npm run bench -- ${command}\`, on ${build}.`
-  const cellOf = (row: string, unit: string, side: 'ours' | 'alone' | 'theirs') =>
+  const cellOf = (row: string, unit: string, side: 'ours' | 'alone' | 'theirs' | 'floor') =>
     large[row]![unit]![side]!.split(' ')[0]!
   const rowsOf = (kind: string, units: readonly string[], sides: readonly Parameters<typeof cellOf>[2][]) =>
     LARGE_ROWS.filter((row) => row.kind === kind).map(({ name }) => [
@@ -45,13 +45,13 @@ export function writeLargeParts({ build, large }: Results, command: string): voi
     ])
   replaceWritten('docs/performance.md', WRITTEN_LARGE, [
     origin,
-    `Each cell has Odradek / Odradek without codec threads / ${APACHE_KAFKA}:`,
+    `Each cell has Odradek / Odradek without codec threads / ${APACHE_KAFKA} / the floor, a program that only reads the bytes, runs the same codec and writes the file:`,
     table(
       ['Batches', 'MB/s', 'CPU s/GB', "The small write's p99, ms"],
-      rowsOf('produce', ['MB/s', 'CPU s/GB', 'p99 ms'], ['ours', 'alone', 'theirs']),
+      rowsOf('produce', ['MB/s', 'CPU s/GB', 'p99 ms'], ['ours', 'alone', 'theirs', 'floor']),
     ),
-    `Each cell has Odradek / ${APACHE_KAFKA}:`,
-    table(['Work', 'Seconds', 'CPU seconds'], rowsOf('compaction', ['s', 'CPU s'], ['ours', 'theirs'])),
+    `Each cell has Odradek / ${APACHE_KAFKA} / the floor:`,
+    table(['Work', 'Seconds', 'CPU seconds'], rowsOf('compaction', ['s', 'CPU s'], ['ours', 'theirs', 'floor'])),
   ])
 }
 

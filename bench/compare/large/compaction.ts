@@ -10,7 +10,8 @@ import type { Settings } from '../../main.ts'
 import { setConfig } from '../../workload.ts'
 import { type Contender, cpuSecondsOf, type Figures, settle } from '../contender.ts'
 import { jsonBatch, recordsIn } from './batches.ts'
-import { PARTITIONS, withTopic } from './topic.ts'
+import { compactionFloor } from './floor.ts'
+import { PARTITIONS, type Rounds, withTopic } from './topic.ts'
 
 const BATCH_BYTES = 64_000
 const VALUE_BYTES = 100
@@ -46,17 +47,22 @@ function compact(contender: Contender, batches: readonly Buffer[]): Promise<Figu
   })
 }
 
-/** Returns the function that measures one compaction of an idle broker. */
-export function compacting(codec: Codec, { megabytes }: Settings) {
+/** A round is one compaction of an idle broker. */
+export function compacting(codec: Codec, { megabytes }: Settings): Rounds {
   const random = new SeededRandom(1)
   const [count, records] = [
     Math.ceil((megabytes * 1e6) / PARTITIONS / BATCH_BYTES),
     recordsIn(BATCH_BYTES, VALUE_BYTES),
   ]
   const key = () => random.below(Math.ceil(KEYS_PER_RECORD * count * records))
-  const batches = Array.from({ length: count }, (_, at) =>
-    jsonBatch(codec, VALUE_BYTES, Array.from({ length: records }, key), at * records),
-  )
+  const keys = Array.from({ length: count }, () => Array.from({ length: records }, key))
+  const batches = keys.map((ofBatch, at) => jsonBatch(codec, VALUE_BYTES, ofBatch, at * records))
+  const keptParts = batches.map(() => 0)
+  const newestBatches = new Map(keys.flatMap((ofBatch, at) => ofBatch.map((one) => [one, at] as const)))
+  for (const at of newestBatches.values()) keptParts[at]! += 1 / records
   const few = batches.slice(0, Math.ceil(WARM_UP_PART * count))
-  return (contender: Contender, isWarmUp: boolean): Promise<Figures> => compact(contender, isWarmUp ? few : batches)
+  return {
+    broker: (contender, isWarmUp) => compact(contender, isWarmUp ? few : batches),
+    floor: async () => compactionFloor(batches, keptParts),
+  }
 }

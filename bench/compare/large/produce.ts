@@ -1,33 +1,35 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Codec, decompress } from '../../../protocol/compression/index.ts'
+import { Codec, type CompressionType, codecOf, decompress } from '../../../protocol/compression/index.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import type { Settings } from '../../main.ts'
 import { percentile } from '../../numbers.ts'
 import { touchPageCache } from '../../throughput.ts'
-import { type Contender, cpuSecondsOf, type Figures } from '../contender.ts'
+import { type Contender, cpuSecondsOf, type Processes } from '../contender.ts'
 import { jsonBatch, recordsIn } from './batches.ts'
-import { newTopic, type Writer, withTopic } from './topic.ts'
+import { withFloor } from './floor.ts'
+import { newTopic, type Rounds, type Sink, withTopic } from './topic.ts'
 
 const BYSTANDER_EVERY_MS = 10
 /** V8 drops optimized code while the other brokers have their turns, and codec threads end. */
 const LEAD_IN_SECONDS = 1
 
-const bystanders = new WeakMap<Contender, Writer>()
+const bystanders = new WeakMap<Contender, Sink>()
 
 export interface ProduceLoad {
   readonly batchBytes: number
   readonly codec?: Codec
   readonly valueBytes?: number
   /** The topic's compression.type. */
-  readonly stored?: string
+  readonly stored?: CompressionType
+  readonly nodes?: number
 }
 
 /** Each writer sends the batch again and again, while the bystander sends small ones. */
 async function writeFor(
   seconds: number,
-  contender: Contender,
-  writers: readonly Writer[],
-  bystander: Writer,
+  contender: Processes,
+  writers: readonly Sink[],
+  bystander: Sink,
   batch: Buffer,
 ) {
   const small = jsonBatch(Codec.NONE, 100, [0])
@@ -37,7 +39,7 @@ async function writeFor(
   const isOver = () => performance.now() > startMs + 1000 * seconds
   const latenciesMs: number[] = []
   let batches = 0
-  const write = async (writer: Writer) => {
+  const write = async (writer: Sink) => {
     for (; !isOver(); batches++) await writer.write(batch)
   }
   const standBy = async () => {
@@ -57,22 +59,26 @@ async function writeFor(
   return { rates, p99Ms: percentile(latenciesMs, 99), sentBytes: batches * batch.length }
 }
 
-/** Returns the function that measures one round of a load. A round of the warm-up is only the lead-in. */
+/** A round of the warm-up is only the lead-in. */
 export function producing(
-  { batchBytes, codec = Codec.NONE, valueBytes = 500, stored = 'producer' }: ProduceLoad,
+  { batchBytes, codec = Codec.NONE, valueBytes = 500, stored, nodes = 1 }: ProduceLoad,
   { seconds }: Settings,
-) {
+): Rounds {
   const batch = jsonBatch(codec, valueBytes, [...Array(recordsIn(batchBytes, valueBytes)).keys()])
-  const configs = { 'compression.type': stored, 'max.message.bytes': '10000000' }
-  return async (contender: Contender, isWarmUp: boolean): Promise<Figures> => {
-    if (!bystanders.has(contender)) bystanders.set(contender, (await newTopic(contender, 1)).writers[0]!)
-    return withTopic(contender, configs, async (writers) => {
-      const run = (forSeconds: number) => writeFor(forSeconds, contender, writers, bystanders.get(contender)!, batch)
-      const leadIn = await run(LEAD_IN_SECONDS)
-      if (isWarmUp) return leadIn.rates
-      touchPageCache((1.2 * leadIn.sentBytes * contender.all.length * seconds) / LEAD_IN_SECONDS)
-      const { rates, p99Ms } = await run(seconds)
-      return { ...rates, 'p99 ms': p99Ms }
-    })
+  const configs = { 'compression.type': stored ?? 'producer', 'max.message.bytes': '10000000' }
+  const round = async (servers: Processes, writers: readonly Sink[], bystander: Sink, isWarmUp = false) => {
+    const run = (forSeconds: number) => writeFor(forSeconds, servers, writers, bystander, batch)
+    const leadIn = await run(LEAD_IN_SECONDS)
+    if (isWarmUp) return leadIn.rates
+    touchPageCache((1.2 * leadIn.sentBytes * nodes * seconds) / LEAD_IN_SECONDS)
+    const { rates, p99Ms } = await run(seconds)
+    return { ...rates, 'p99 ms': p99Ms }
+  }
+  return {
+    async broker(contender, isWarmUp) {
+      if (!bystanders.has(contender)) bystanders.set(contender, (await newTopic(contender, 1)).writers[0]!)
+      return withTopic(contender, configs, (writers) => round(contender, writers, bystanders.get(contender)!, isWarmUp))
+    },
+    floor: () => withFloor({ nodes, maxBytes: batch.length, stored: stored ? codecOf(stored) : codec }, round),
   }
 }

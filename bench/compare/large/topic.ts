@@ -3,11 +3,21 @@ import { API_KEY } from '../../../protocol/api/index.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import { Connection } from '../../connection.ts'
 import { createTopic, deleteTopic, PRODUCE_VERSION } from '../../workload.ts'
-import { type Contender, settle } from '../contender.ts'
+import { type Contender, type Figures, settle } from '../contender.ts'
 import { DELETION_MS, FOLLOWER_START_MS, untilServed } from '../workload.ts'
 
 export const PARTITIONS = 4
 let names = 0
+
+export interface Sink {
+  write(batch: Buffer): Promise<unknown>
+}
+
+/** The two ways to run a round of a row. */
+export interface Rounds {
+  broker(contender: Contender, isWarmUp: boolean): Promise<Figures>
+  floor(): Promise<Figures>
+}
 
 /** A connection to the leader of one partition, with one request in flight. */
 export class Writer {
