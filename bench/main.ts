@@ -54,7 +54,7 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
                     beside the same build without pacing: backup, direct-backup, whole-files, quick-1, quick-1000, quick-replica
        npm run bench -- waits [PART OF A NAME ...]
                     measures what a developer waits for, beside Apache Kafka; needs kcat, a JDK, Maven, Go and Python
-       npm run bench -- interfaces [PART OF A NAME ...] [--against COMMIT] [--trial]
+       npm run bench -- interfaces [PART OF A NAME ...] [--against COMMIT] [--trial] [--rounds N]
                     times commands, waits and the package for Python beside their peers; needs kcat, curl, GNU time and Python
        npm run bench -- compare [PART OF A NAME ...] [options]
                     compares with Apache Kafka and kfake
@@ -70,7 +70,7 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idl
   COMMIT may also be the path of a clone that is built. CASE may also be the name of a file in bench/*/cases.
 
   --json               print the result as JSON
-  --rounds N           number of rounds, whose median is reported (default: 11 for start, else 5)
+  --rounds N           number of rounds, whose median is reported (default: 11 for start, 1 for interfaces, else 5)
   --megabytes N        MB per round (default: 1000; guard: 300); background: MB to compact and to read (default: 2000)
   --connections N      produce, fetch: connections of the load generator (default: 1)
   --in-flight N        produce, fetch: requests in flight per connection (default: 4)
@@ -132,6 +132,7 @@ const VERBS = {
   interfaces,
 }
 const TAKE_NAMES = ['guard', 'compare', 'growth', 'cost', 'waits', 'disks', 'figures', 'interfaces']
+const ROUNDS: Readonly<Record<string, number>> = { start: 11, dump: 3, interfaces: 1 }
 const SECONDS: Readonly<Record<string, number>> = { compare: 3, idle: 60, disks: 60 }
 const MEGABYTES: Readonly<Record<string, number>> = { dump: 2000, background: 2000, guard: 300 }
 
@@ -165,7 +166,7 @@ const isApart = first === 'compare' && words[0] === 'apart'
 const sizes = (first === 'compare' || first === 'figures') && words[0] === 'large' ? LARGE_SIZES : undefined
 for (const verb of verbs as (keyof typeof VERBS)[]) {
   const result = await VERBS[verb]({
-    rounds: Number(values.rounds ?? sizes?.rounds ?? (verb === 'start' ? 11 : verb === 'dump' || isApart ? 3 : 5)),
+    rounds: Number(values.rounds ?? sizes?.rounds ?? ROUNDS[verb] ?? (isApart ? 3 : 5)),
     megabytes: Number(values.megabytes ?? sizes?.megabytes ?? MEGABYTES[verb] ?? 1000),
     connections: Number(values.connections),
     inFlight: Number(values['in-flight']),

@@ -7,7 +7,7 @@ import { ROOT } from '../../test/node/broker-process.ts'
 import { BINARY } from '../child.ts'
 import { buildCommit } from '../commit.ts'
 import type { Settings } from '../main.ts'
-import { round } from '../numbers.ts'
+import { median, round } from '../numbers.ts'
 import { ROWS, type Row } from './rows.ts'
 import { type Costs, withStage } from './stage.ts'
 
@@ -31,7 +31,7 @@ const beside = (ratio: number, limit: number): string =>
   `${round(ratio, 2)} (limit ${limit}${ratio > limit ? ', missed' : ''})`
 
 /** A trial measures only the usual size, and so does the other commit. */
-export async function interfaces({ workloads, commit, isTrial }: Settings): Promise<object> {
+export async function interfaces({ workloads, commit, isTrial, rounds }: Settings): Promise<object> {
   const rows = ROWS.filter(({ name }) => workloads.length === 0 || workloads.some((part) => name.includes(part)))
   if (rows.length === 0)
     throw new Error(`no row has such a name; the rows are:\n${ROWS.map(({ name }) => name).join('\n')}`)
@@ -45,8 +45,11 @@ export async function interfaces({ workloads, commit, isTrial }: Settings): Prom
       const usual = together[0]!.size
       const sizes = isTrial ? [usual] : [Math.ceil(usual / 100), usual, usual * 10]
       const measured: Measured[] = []
-      for (const size of sizes) measured.push(...(await measure(together, size, folder, BINARY)))
-      if (other !== undefined) measured.push(...(await measure(together, usual, folder, other.binary)))
+      for (const size of sizes)
+        for (let turn = 0; turn < rounds; turn++) {
+          measured.push(...(await measure(together, size, folder, BINARY, turn % 2 === 1)))
+          if (other !== undefined && size === usual) measured.push(...(await measure(together, size, folder, other.binary)))
+        }
       for (const row of together)
         results[row.name] = resultOf(
           row,
@@ -71,36 +74,46 @@ function stagesOf(rows: readonly Row[]): Row[][] {
   return stages
 }
 
-/** The peer comes second, so a warm broker favours it. */
-const measure = (rows: readonly Row[], size: number, folder: string, binary: string): Promise<Measured[]> =>
+/** Each round has a fresh broker, whose warmth favours the second of a pair. In the first round that is the peer. */
+const measure = (rows: readonly Row[], size: number, folder: string, binary: string, isPeerFirst = false): Promise<Measured[]> =>
   withStage(binary, folder, async (stage) => {
     const measured: Measured[] = []
     await rows[0]!.prepare?.(stage, size, folder)
     for (const row of rows) {
       const isOfOther = binary !== BINARY
+      const early = isPeerFirst ? await row.peer?.work(stage, size, folder) : undefined
       // An earlier build may lack the command.
       const ours = await row
         .ours(stage, size, folder)
         .catch((error) => (isOfOther ? console.error(error.message) : Promise.reject(error)))
       if (ours === undefined) continue
-      const theirs = isOfOther ? undefined : await row.peer?.work(stage, size, folder)
+      const theirs = isOfOther ? undefined : (early ?? (await row.peer?.work(stage, size, folder)))
       measured.push({ row, size, isOfOther, ours, theirs })
     }
     return measured
   })
 
+function medianOf(all: readonly Costs[]): Costs {
+  const of = (kind: keyof Costs) => median(all.map((costs) => costs[kind]))
+  return { wall: of('wall'), cpu: of('cpu'), both: of('both'), peakMiB: of('peakMiB') }
+}
+
+/** A ratio to the peer is the median of the pairs' ratios. */
 function resultOf({ size: usual, judgedBy, peer }: Row, measured: readonly Measured[]): object {
   const result: Record<string, string | number | null> = { judgedBy }
-  const base = measured.find(({ size }) => size === usual)!.ours[judgedBy]
-  for (const { size, isOfOther, ours, theirs } of measured) {
-    result[`${size}.${isOfOther ? 'other' : 'ours'}`] = shown(ours)
-    if (isOfOther) result.ofOther = round(base / ours[judgedBy], 2)
-    if (theirs !== undefined) {
-      const ratio = ours[judgedBy] / theirs[judgedBy]
-      result[`${size}.peer`] = `${shown(theirs)} (${peer!.name})`
-      result[`${size}.ratio`] = size >= usual ? beside(ratio, peer!.limit) : round(ratio, 2)
+  const groups = Map.groupBy(measured, ({ size, isOfOther }) => `${size}.${isOfOther ? 'other' : 'ours'}`)
+  const base = medianOf(groups.get(`${usual}.ours`)!.map(({ ours }) => ours))[judgedBy]
+  for (const [name, pairs] of groups) {
+    const { size, isOfOther } = pairs[0]!
+    const costs = medianOf(pairs.map(({ ours }) => ours))
+    result[name] = shown(costs)
+    if (isOfOther) result.ofOther = round(base / costs[judgedBy], 2)
+    else if (peer !== undefined) {
+      const ratio = median(pairs.map(({ ours, theirs }) => ours[judgedBy] / theirs![judgedBy]))
+      result[`${size}.peer`] = `${shown(medianOf(pairs.map(({ theirs }) => theirs!)))} (${peer.name})`
+      result[`${size}.ratio`] = size >= usual ? beside(ratio, peer.limit) : round(ratio, 2)
     }
-    if (size > usual) result.growth = beside(ours[judgedBy] / base, MAX_GROWTH)
+    if (size > usual) result.growth = beside(costs[judgedBy] / base, MAX_GROWTH)
   }
   return result
 }

@@ -1,4 +1,4 @@
-// The records of all rows, and their schemas.
+// The plain records, and the files that the rows read.
 import { appendFileSync, existsSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -12,35 +12,19 @@ export const orderOf = (id: number) => ({
   items: [`lamp-${id % 97}`, `desk-${id % 89}`],
 })
 
-const AVRO_TYPES = {
-  id: 'int',
-  customer: 'string',
-  address: 'string',
-  price: 'double',
-  isPaid: 'boolean',
-  items: { type: 'array', items: 'string' },
-}
-
-export const SCHEMAS = {
-  Protobuf: `syntax = "proto3";
-    message Order {
-      int32 id = 1; string customer = 2; string address = 3; double price = 4; bool isPaid = 5; repeated string items = 6;
-    }`,
-  Avro: JSON.stringify({
-    type: 'record',
-    name: 'Order',
-    fields: Object.entries(AVRO_TYPES).map(([name, type]) => ({ name, type })),
-  }),
-}
-
 export const KEYS = 10_000
 
-/** Returns the path of a file with one order in each line. A key is followed by `|`. Beyond 100,000 the orders repeat. */
+/** Returns the path of a file with one order in each line. A key is followed by `|`. */
 export function ordersFile(folder: string, count: number, hasKeys = false): string {
-  const path = join(folder, `orders-${count}-${hasKeys}`)
+  const lineOf = (id: number) => `${hasKeys ? `order-${id % KEYS}|` : ''}${JSON.stringify(orderOf(id))}`
+  return linesFile(join(folder, `orders-${hasKeys}`), count, lineOf)
+}
+
+/** Writes the file once, and returns its path. Beyond 100,000 the lines repeat. */
+export function linesFile(prefix: string, count: number, lineOf: (id: number) => string): string {
+  const path = `${prefix}-${count}`
   if (existsSync(path)) return path
-  const lineOf = (id: number) => `${hasKeys ? `order-${id % KEYS}|` : ''}${JSON.stringify(orderOf(id))}\n`
-  const block = Buffer.from(Array.from({ length: Math.min(count, 100_000) }, (_, id) => lineOf(id)).join(''))
+  const block = Buffer.from(Array.from({ length: Math.min(count, 100_000) }, (_, id) => `${lineOf(id)}\n`).join(''))
   for (let from = 0; from < count; from += 100_000) appendFileSync(path, block)
   return path
 }

@@ -1,5 +1,6 @@
 // The programs for Node that the rows start: programs.js NAME ARGUMENT...
 import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -8,7 +9,8 @@ import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import kafkajs from 'kafkajs'
 import type { TestControls } from '../../src/tools/controls/controls.ts'
-import { orderOf, SCHEMAS } from './orders.ts'
+import { orderOf } from './orders.ts'
+import { SHAPES, type ShapeName } from './shapes.ts'
 
 const peer = createRequire(fileURLToPath(new URL('../../compat/features/records/package.json', import.meta.url)))
 const clientOf = (address: string) => new kafkajs.Kafka({ brokers: [address], logLevel: kafkajs.logLevel.NOTHING })
@@ -20,20 +22,21 @@ async function producerOf(address: string): Promise<kafkajs.Producer> {
 }
 
 /** The bytes in front name the schema with the id 1, and for Protobuf its first message. */
-function codecOf(format: string): { front: Buffer; encode(json: object): Buffer; decode(bytes: Buffer): object } {
+function codecOf(format: string, shape: string): { front: Buffer; encode(json: object): Buffer; decode(bytes: Buffer): object } {
+  const schemas = SHAPES[shape as ShapeName]
   if (format === 'Avro') {
-    const type = peer('avsc').Type.forSchema(JSON.parse(SCHEMAS.Avro))
+    const type = peer('avsc').Type.forSchema(JSON.parse(schemas.Avro))
     return {
       front: Buffer.of(0, 0, 0, 0, 1),
       encode: (json) => type.toBuffer(json),
       decode: (bytes) => type.fromBuffer(bytes),
     }
   }
-  const type = peer('protobufjs').parse(SCHEMAS.Protobuf).root.lookupType('Order')
+  const type = peer('protobufjs').parse(schemas.Protobuf, { keepCase: true }).root.lookupType('Value')
   return {
     front: Buffer.of(0, 0, 0, 0, 1, 0),
     encode: (json) => type.encode(type.fromObject(json)).finish(),
-    decode: (bytes) => type.toObject(type.decode(bytes), { defaults: true }),
+    decode: (bytes) => type.toObject(type.decode(bytes), { defaults: true, longs: String, enums: String }),
   }
 }
 
@@ -52,8 +55,8 @@ async function commitOffsets(address: string, topics: readonly string[], indexes
 }
 
 const PROGRAMS: Record<string, (...args: string[]) => Promise<void>> = {
-  async encode(address, format) {
-    const [producer, { front, encode }] = [await producerOf(address), codecOf(format)]
+  async encode(address, format, shape) {
+    const [producer, { front, encode }] = [await producerOf(address), codecOf(format, shape)]
     const messages: kafkajs.Message[] = []
     for await (const line of createInterface({ input: process.stdin }))
       if (messages.push({ value: Buffer.concat([front, encode(JSON.parse(line))]) }) === 2000)
@@ -62,8 +65,8 @@ const PROGRAMS: Record<string, (...args: string[]) => Promise<void>> = {
     await producer.disconnect()
   },
 
-  async decode(address, format, count) {
-    const [consumer, { front, decode }] = [clientOf(address).consumer({ groupId: 'peer' }), codecOf(format)]
+  async decode(address, format, shape, count) {
+    const [consumer, { front, decode }] = [clientOf(address).consumer({ groupId: 'peer' }), codecOf(format, shape)]
     await consumer.subscribe({ topic: 'orders', fromBeginning: true })
     let left = Number(count)
     await consumer.run({
@@ -114,6 +117,19 @@ const PROGRAMS: Record<string, (...args: string[]) => Promise<void>> = {
     await broker.stop()
   },
 
+  /** A test that reads the JSON on its standard input from its broker, and writes the CPU seconds of that to a file. */
+  async read(root, reader, count, result) {
+    const { startBroker } = createRequire(join(root, 'package.json'))('odradek')
+    const broker = await startBroker({ topics: { orders: 1 } })
+    await once(spawn('kcat', ['-P', '-t', 'orders', '-b', broker.bootstrapServers], { stdio: 'inherit' }), 'close')
+    const before = process.cpuUsage()
+    const messages = await (reader === 'kafkajs' ? readAll(broker.bootstrapServers, Number(count)) : broker.topic('orders').messages())
+    const { user, system } = process.cpuUsage(before)
+    assert.equal(messages.length, Number(count))
+    writeFileSync(result, `${(user + system) / 1e6}`)
+    process.exit()
+  },
+
   /** Runs tests like the manual's first recipe, and writes the seconds that they take after the start to a file. */
   async suite(root, target, mode, count, result) {
     const fixtures = createRequire(join(root, 'package.json'))('odradek/node-test')
@@ -131,6 +147,20 @@ const PROGRAMS: Record<string, (...args: string[]) => Promise<void>> = {
         if (id === Number(count) - 1) writeFileSync(result, `${(performance.now() - startMs) / 1000}`)
       })
   },
+}
+
+async function readAll(address: string, count: number): Promise<object[]> {
+  const consumer = clientOf(address).consumer({ groupId: 'peer' })
+  const { promise, resolve } = Promise.withResolvers<object[]>()
+  const all: object[] = []
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  await consumer.run({
+    async eachBatch({ batch: { messages } }) {
+      for (const { offset, key, value } of messages) all.push({ offset, key, value: JSON.parse(String(value)) })
+      if (all.length === count) resolve(all)
+    },
+  })
+  return promise
 }
 
 async function startBilling({ bootstrapServers }: { bootstrapServers: string }): Promise<() => Promise<unknown>> {

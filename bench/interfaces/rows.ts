@@ -1,9 +1,9 @@
 // What is measured, beside which peer, and how much slower than that peer it may be.
-import { readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ROOT } from '../../test/node/broker-process.ts'
-import { KEYS, ordersFile, SCHEMAS } from './orders.ts'
+import { KEYS, linesFile, ordersFile } from './orders.ts'
+import { type Format, SHAPES, type ShapeName } from './shapes.ts'
 import type { Costs, Stage } from './stage.ts'
 
 type Work = (stage: Stage, size: number, folder: string) => Promise<Costs>
@@ -61,34 +61,34 @@ const consume = (name: string, ...flags: string[]): Row => ({
   },
 })
 
-function withSchema(format: keyof typeof SCHEMAS, library: string): Row[] {
+function withSchema(format: Format, library: string, shape: ShapeName): Row[] {
   const register = (stage: Stage) => {
-    const file = stage.file(format === 'Avro' ? 'order.avsc' : 'order.proto', SCHEMAS[format])
+    const file = stage.file(format === 'Avro' ? 'value.avsc' : 'value.proto', SHAPES[shape][format])
     return stage.odradek(['schemas', 'register', 'orders-value', file])
   }
-  const byPeer: Work = (stage, size, folder) =>
-    stage.run([...NODE, 'encode', stage.near, format], { input: ordersFile(folder, size) })
+  const input = (size: number, folder: string) => ({
+    input: linesFile(join(folder, shape), size, (id) => JSON.stringify(SHAPES[shape].valueAt(id))),
+  })
+  const byPeer: Work = (stage, size, folder) => stage.run([...NODE, 'encode', stage.near, format, shape], input(size, folder))
   const both = { size: 100_000, judgedBy: 'cpu' } as const
-  const peer = { name: `kafkajs with ${library}`, limit: 1.5 }
+  const peer = { name: `kafkajs with ${library}`, limit: 1.2 }
   return [
     {
       ...both,
-      name: `\`produce\` with ${format}`,
+      name: `\`produce\` with ${format}, ${shape}`,
       prepare: (stage) => register(stage).then(() => createTopic(stage, 1)),
       ours: (stage, size, folder) =>
-        stage.odradek(['produce', 'orders', '--subject', 'orders-value', '-b', stage.near], {
-          input: ordersFile(folder, size),
-        }),
+        stage.odradek(['produce', 'orders', '--subject', 'orders-value', '-b', stage.near], input(size, folder)),
       peer: { ...peer, work: byPeer },
     },
     {
       ...both,
-      name: `\`consume --decode\` with ${format}`,
+      name: `\`consume --decode\` with ${format}, ${shape}`,
       prepare: (...args) => register(args[0]).then(() => byPeer(...args)),
       ours: (stage, size) => consumeAll(stage, size, '--decode'),
       peer: {
         ...peer,
-        work: (stage, lines) => stage.run([...NODE, 'decode', stage.near, format, `${lines}`], { lines }),
+        work: (stage, lines) => stage.run([...NODE, 'decode', stage.near, format, shape, `${lines}`], { lines }),
       },
     },
   ]
@@ -99,15 +99,18 @@ const wait =
   (stage, size) =>
     stage.run([...NODE, 'wait', stage.root, when, `${size}`])
 
+const read =
+  (reader: 'topic' | 'kafkajs'): Work =>
+  (stage, size, folder) =>
+    stage.timed('cpu', [...NODE, 'read', stage.root, reader, `${size}`], { input: ordersFile(folder, size) })
+
 /** The other commit may lack `idle`, so it runs as the peer does. The wall time is that of the tests alone. */
 function suite(target: 'broker' | 'cluster', limit: number): Row {
   const work =
     (mode: 'idle' | 'quiet'): Work =>
-    async (stage, size) => {
-      const result = stage.file('seconds', '')
+    (stage, size) => {
       const isOurs = relative(ROOT, stage.root) === ''
-      const costs = await stage.run([...NODE, 'suite', stage.root, target, isOurs ? mode : 'quiet', `${size}`, result])
-      return { ...costs, wall: Number(readFileSync(result, 'utf8')) }
+      return stage.timed('wall', [...NODE, 'suite', stage.root, target, isOurs ? mode : 'quiet', `${size}`])
     }
   return {
     name: `A suite whose service has \`idle\`, on a ${target}`,
@@ -163,8 +166,17 @@ export const ROWS: readonly Row[] = [
       stage.odradek(['consume', 'orders', '--latest', '-b', stage.near], { lines: Math.min(size, KEYS) }),
     peer: { name: '`consume --exit`', limit: 1.2, work: (stage, size) => consumeAll(stage, size) },
   },
-  ...withSchema('Protobuf', 'protobufjs'),
-  ...withSchema('Avro', 'avsc'),
+  ...(Object.keys(SHAPES) as ShapeName[]).flatMap((shape) => [
+    ...withSchema('Protobuf', 'protobufjs', shape),
+    ...withSchema('Avro', 'avsc', shape),
+  ]),
+  {
+    name: '`topic().messages()`',
+    size: 100_000,
+    judgedBy: 'cpu',
+    ours: read('topic'),
+    peer: { name: 'kafkajs', limit: 1.1, work: read('kafkajs') },
+  },
   {
     name: '`waitForMessages` while kafkajs writes',
     size: 30_000,
@@ -182,7 +194,7 @@ export const ROWS: readonly Row[] = [
     ours: (stage, size) => stage.run([...PYTHON, 'messages', stage.root, stage.controls, `${size}`]),
     peer: {
       name: 'confluent-kafka',
-      limit: 5,
+      limit: 2.5,
       work: (stage, size) => stage.run([...PYTHON, 'peer_messages', stage.near, `${size}`]),
     },
   },
@@ -192,12 +204,12 @@ export const ROWS: readonly Row[] = [
     judgedBy: 'both',
     prepare: (stage) => createTopic(stage, 1),
     ours: (stage, size, folder) =>
-      stage.run([...PYTHON, 'produce', stage.root, stage.controls], { input: ordersFile(folder, size) }),
+      stage.timed('cpu', [...PYTHON, 'produce', stage.root, stage.controls], { input: ordersFile(folder, size, true) }),
     peer: {
       name: 'confluent-kafka',
-      limit: 2.5,
+      limit: 2,
       work: (stage, size, folder) =>
-        stage.run([...PYTHON, 'peer_produce', stage.near], { input: ordersFile(folder, size) }),
+        stage.timed('cpu', [...PYTHON, 'peer_produce', stage.near], { input: ordersFile(folder, size, true) }),
     },
   },
   {

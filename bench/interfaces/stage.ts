@@ -73,6 +73,14 @@ export class Stage {
     return { wall, cpu, both: cpu + cpuSeconds(this.#pid)! - brokerBefore, peakMiB: kib / 1024 }
   }
 
+  /** Runs a program that times a part of itself, and writes the seconds to the file that its last argument names. */
+  async timed(kind: 'wall' | 'cpu', command: readonly string[], options?: RunOptions): Promise<Costs> {
+    const result = this.file('seconds', '')
+    const costs = await this.run([...command, result], options)
+    const seconds = Number(readFileSync(result, 'utf8'))
+    return kind === 'wall' ? { ...costs, wall: seconds } : { ...costs, cpu: seconds, both: costs.both - costs.cpu + seconds }
+  }
+
   /** Returns the path of a new file. */
   file(name: string, text: string): string {
     writeFileSync(join(this.#folder, name), text)
