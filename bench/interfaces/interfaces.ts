@@ -48,7 +48,8 @@ export async function interfaces({ workloads, commit, isTrial, rounds }: Setting
       for (const size of sizes)
         for (let turn = 0; turn < rounds; turn++) {
           measured.push(...(await measure(together, size, folder, BINARY, turn % 2 === 1)))
-          if (other !== undefined && size === usual) measured.push(...(await measure(together, size, folder, other.binary)))
+          if (other !== undefined && size === usual)
+            measured.push(...(await measure(together, size, folder, other.binary)))
         }
       for (const row of together)
         results[row.name] = resultOf(
@@ -75,7 +76,13 @@ function stagesOf(rows: readonly Row[]): Row[][] {
 }
 
 /** Each round has a fresh broker, whose warmth favours the second of a pair. In the first round that is the peer. */
-const measure = (rows: readonly Row[], size: number, folder: string, binary: string, isPeerFirst = false): Promise<Measured[]> =>
+const measure = (
+  rows: readonly Row[],
+  size: number,
+  folder: string,
+  binary: string,
+  isPeerFirst = false,
+): Promise<Measured[]> =>
   withStage(binary, folder, async (stage) => {
     const measured: Measured[] = []
     await rows[0]!.prepare?.(stage, size, folder)

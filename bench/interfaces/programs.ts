@@ -22,7 +22,10 @@ async function producerOf(address: string): Promise<kafkajs.Producer> {
 }
 
 /** The bytes in front name the schema with the id 1, and for Protobuf its first message. */
-function codecOf(format: string, shape: string): { front: Buffer; encode(json: object): Buffer; decode(bytes: Buffer): object } {
+function codecOf(
+  format: string,
+  shape: string,
+): { front: Buffer; encode(json: object): Buffer; decode(bytes: Buffer): object } {
   const schemas = SHAPES[shape as ShapeName]
   if (format === 'Avro') {
     const type = peer('avsc').Type.forSchema(JSON.parse(schemas.Avro))
@@ -123,11 +126,18 @@ const PROGRAMS: Record<string, (...args: string[]) => Promise<void>> = {
     const broker = await startBroker({ topics: { orders: 1 } })
     await once(spawn('kcat', ['-P', '-t', 'orders', '-b', broker.bootstrapServers], { stdio: 'inherit' }), 'close')
     const before = process.cpuUsage()
-    const messages = await (reader === 'kafkajs' ? readAll(broker.bootstrapServers, Number(count)) : broker.topic('orders').messages())
+    const messages = await (reader === 'kafkajs'
+      ? readAll(broker.bootstrapServers, Number(count))
+      : broker.topic('orders').messages())
     const { user, system } = process.cpuUsage(before)
     assert.equal(messages.length, Number(count))
     writeFileSync(result, `${(user + system) / 1e6}`)
     process.exit()
+  },
+
+  async load(root, load) {
+    const { startBroker } = createRequire(join(root, 'package.json'))('odradek')
+    await (await startBroker({ load, schemaRegistry: true })).stop()
   },
 
   /** Runs tests like the manual's first recipe, and writes the seconds that they take after the start to a file. */

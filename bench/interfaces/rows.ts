@@ -1,4 +1,5 @@
 // What is measured, beside which peer, and how much slower than that peer it may be.
+import { rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ROOT } from '../../test/node/broker-process.ts'
@@ -20,6 +21,8 @@ export interface Row {
 
 const NODE = [process.execPath, fileURLToPath(new URL('programs.ts', import.meta.url))]
 const PYTHON = [join(ROOT, 'compat/clients/python/target/bin/python'), '-B', join(ROOT, 'bench/interfaces/programs.py')]
+
+const CURL = ['curl', '--silent', '--show-error', '--fail', '--fail-early']
 
 const createTopic = (stage: Stage, partitions: number) =>
   stage.odradek(['topics', 'create', 'orders', '--partitions', `${partitions}`, '-b', stage.near])
@@ -69,7 +72,8 @@ function withSchema(format: Format, library: string, shape: ShapeName): Row[] {
   const input = (size: number, folder: string) => ({
     input: linesFile(join(folder, shape), size, (id) => JSON.stringify(SHAPES[shape].valueAt(id))),
   })
-  const byPeer: Work = (stage, size, folder) => stage.run([...NODE, 'encode', stage.near, format, shape], input(size, folder))
+  const byPeer: Work = (stage, size, folder) =>
+    stage.run([...NODE, 'encode', stage.near, format, shape], input(size, folder))
   const both = { size: 100_000, judgedBy: 'cpu' } as const
   const peer = { name: `kafkajs with ${library}`, limit: 1.2 }
   return [
@@ -105,12 +109,15 @@ const read =
     stage.timed('cpu', [...NODE, 'read', stage.root, reader, `${size}`], { input: ordersFile(folder, size) })
 
 /** The other commit may lack `idle`, so it runs as the peer does. The wall time is that of the tests alone. */
-function suite(target: 'broker' | 'cluster', limit: number): Row {
+function suite(target: 'broker' | 'cluster' | 'broker, in Python', limit: number): Row {
   const work =
     (mode: 'idle' | 'quiet'): Work =>
     (stage, size) => {
       const isOurs = relative(ROOT, stage.root) === ''
-      return stage.timed('wall', [...NODE, 'suite', stage.root, target, isOurs ? mode : 'quiet', `${size}`])
+      const program = target.endsWith('Python')
+        ? [...PYTHON, 'suite', stage.root]
+        : [...NODE, 'suite', stage.root, target]
+      return stage.timed('wall', [...program, isOurs ? mode : 'quiet', `${size}`])
     }
   return {
     name: `A suite whose service has \`idle\`, on a ${target}`,
@@ -144,7 +151,7 @@ const ofRoute = (name: string, urls: (stage: Stage) => string[]): Row => ({
   size: 500,
   judgedBy: 'both',
   prepare: WITH['busy topics'],
-  ours: (stage) => stage.run(['curl', '--silent', '--show-error', '--fail', '--fail-early', ...urls(stage)]),
+  ours: (stage) => stage.run([...CURL, ...urls(stage)]),
 })
 
 const ALL_GROUPS = 'kafka-consumer-groups --all-groups'
@@ -186,6 +193,29 @@ export const ROWS: readonly Row[] = [
   },
   suite('broker', 0.25),
   suite('cluster', 0.33),
+  suite('broker, in Python', 0.33),
+  {
+    name: "Starts of Python's stand-in for Testcontainers",
+    size: 2,
+    judgedBy: 'wall',
+    ours: (stage, size) => stage.run([...PYTHON, 'starts', stage.root, 'container', `${size}`]),
+    peer: {
+      name: '`start_broker()`',
+      limit: 1.2,
+      work: (stage, size) => stage.run([...PYTHON, 'starts', stage.root, 'broker', `${size}`]),
+    },
+  },
+  {
+    name: 'A start that loads a dump with schema ids',
+    size: 100_000,
+    judgedBy: 'wall',
+    async prepare(stage, size, folder) {
+      await withSchema('Avro', 'avsc', 'an order')[1]!.prepare!(stage, size, folder)
+      rmSync(join(folder, 'dump'), { recursive: true, force: true })
+      await stage.odradek(['dump', '-b', stage.near, '-o', join(folder, 'dump')])
+    },
+    ours: (stage, _, folder) => stage.run([...NODE, 'load', stage.root, join(folder, 'dump')]),
+  },
   {
     name: "Python's `messages()`",
     size: 100_000,
@@ -213,6 +243,13 @@ export const ROWS: readonly Row[] = [
     },
   },
   {
+    name: '`restart()`',
+    size: 40,
+    judgedBy: 'wall',
+    prepare: WITH['busy topics'],
+    ours: (stage) => stage.run([...CURL, '--request', 'POST', `${stage.controls}/broker/restart`]),
+  },
+  {
     name: '`topics list`',
     size: 40,
     judgedBy: 'wall',
@@ -224,6 +261,7 @@ export const ROWS: readonly Row[] = [
       work: (stage) => bestOfFive(() => stage.run([process.execPath, '-e', '0'])),
     },
   },
+  command('`groups describe`', 'groups', 'near', 'groups describe group-0'),
   command('`kafka-consumer-groups --describe`', 'groups', 'near', `${ALL_GROUPS} --describe`),
   command('`kafka-consumer-groups --reset-offsets`, 20 ms away', 'groups', 'far', `${ALL_GROUPS} ${RESET}`),
   command('`kafka-consumer-groups --delete`, 20 ms away', 'groups', 'far', `${ALL_GROUPS} --delete`),

@@ -78,7 +78,9 @@ export class Stage {
     const result = this.file('seconds', '')
     const costs = await this.run([...command, result], options)
     const seconds = Number(readFileSync(result, 'utf8'))
-    return kind === 'wall' ? { ...costs, wall: seconds } : { ...costs, cpu: seconds, both: costs.both - costs.cpu + seconds }
+    return kind === 'wall'
+      ? { ...costs, wall: seconds }
+      : { ...costs, cpu: seconds, both: costs.both - costs.cpu + seconds }
   }
 
   /** Returns the path of a new file. */
