@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterable, Mapping
 from datetime import datetime, timedelta
 from functools import cached_property, partial
+from itertools import chain
 from time import monotonic, sleep
 from typing import Any, Literal, Self, overload
 
@@ -11,7 +12,7 @@ from ._current_test import warn_on_event_loop
 from ._errors import WaitTimeout
 from ._http import Http
 from ._idle import Idle, IdleOption
-from ._records import DecodedMessage, Message, NewRecord, decoded_message_of, message_of, records_json, warn_of_notes
+from ._records import DecodedMessage, Message, NewRecord, messages_in, records_json, warn_of_notes
 from ._use import Use
 
 Fields = dict[str, Any]
@@ -209,7 +210,7 @@ class Controls:
         """
         if isinstance(records, str | bytes | Mapping | Message):
             raise TypeError("records must be a list: put a single record in brackets")
-        return self._http.post("topics", topic, "messages", records=records_json(records))
+        return self._http.post_raw("topics", topic, "messages", records=records_json(records))
 
     @overload
     def messages(self, topic: str, *, decode: Literal[True], latest: bool = False) -> list[DecodedMessage]: ...
@@ -430,17 +431,17 @@ class Controls:
 
 
 def _reading(decode: bool, latest: bool) -> Fields:
-    form: Fields = {"format": "parts"} if decode else {"format": "records", "object_hook": _as_message}
-    return {**form, "latest": "true" if latest else None}
+    form = "decoded-columns" if decode else "columns"
+    return {"format": form, "object_hook": _as_messages, "latest": "true" if latest else None}
 
 
-def _as_message(fields: Fields) -> Message | Fields:
-    """Converts each record as soon as it is parsed, which takes less time and memory than a list of dictionaries."""
-    return message_of(fields) if "offset" in fields else fields
+def _as_messages(fields: Fields) -> list[Message] | Fields:
+    """Converts each page as soon as it is parsed, which takes less memory."""
+    return messages_in(fields) if "offsets" in fields else fields
 
 
-def _messages_of(records: list[Any], decode: bool) -> list[Message]:
-    if not decode:
-        return records
-    warn_of_notes(records)
-    return [decoded_message_of(record) for record in records]
+def _messages_of(pages: list[Any], decode: bool) -> list[Message]:
+    messages = list(chain.from_iterable(pages))
+    if decode:
+        warn_of_notes(messages)
+    return messages

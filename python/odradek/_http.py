@@ -36,7 +36,11 @@ class Http:
         return self._call("GET", f"{_path(path)}?{urlencode(_given(query))}", None, object_hook)
 
     def post(self, *path: object, **body: object) -> Any:
-        return _snake_case(self._call("POST", _path(path), json.dumps(_given(body), allow_nan=False).encode()))
+        return _snake_case(self.post_raw(*path, **body))
+
+    def post_raw(self, *path: object, **body: object) -> Any:
+        text = json.dumps(_given(body), allow_nan=False, separators=(",", ":"))
+        return self._call("POST", _path(path), text.encode())
 
     def delete(self, *path: object) -> Any:
         return _snake_case(self._call("DELETE", _path(path)))

@@ -1,4 +1,4 @@
-"""Converts records to and from the JSON of `odradek consume --json`, which keeps every byte."""
+"""Converts records to and from the JSON of the HTTP controls, which keeps every byte."""
 
 import json
 import re
@@ -9,6 +9,8 @@ from dataclasses import dataclass, field
 from datetime import date, datetime, time
 from decimal import Decimal
 from inspect import isawaitable
+from io import BytesIO
+from itertools import repeat
 from typing import Any, NoReturn
 from uuid import UUID, uuid4
 from warnings import warn
@@ -18,6 +20,7 @@ from ._names import camel_case
 __tracebackhide__ = True
 
 _BYTES = (bytes, bytearray, memoryview)
+Parts = dict[str, dict[str, str]]
 
 
 @dataclass(frozen=True)
@@ -52,8 +55,8 @@ class DecodedMessage(Message):
 
     key: Any
     value: Any
-    # The record as the broker has sent it, by which a copy keeps what was not changed.
-    _record: dict[str, Any] | None = field(default=None, repr=False, compare=False)
+    # The stored message and its decoded parts, by which a copy keeps what was not changed.
+    _record: tuple[Message, Parts] | None = field(default=None, repr=False, compare=False)
 
     def json(self) -> Any:
         """Returns the value, which is decoded already."""
@@ -63,13 +66,12 @@ class DecodedMessage(Message):
 NewRecord = str | bytes | Mapping[str, Any] | Message
 
 
-def decoded_message_of(record: dict[str, Any]) -> DecodedMessage:
-    parts = {name: _data_of(record, name) for name in ("key", "value")}
-    return DecodedMessage(**{**vars(message_of(record)), **parts}, _record=record)
+def _decoded_message(message: Message, parts: Parts) -> DecodedMessage:
+    data = {name: _data_of(getattr(message, name), parts.get(name)) for name in ("key", "value")}
+    return DecodedMessage(**{**vars(message), **data}, _record=(message, parts))
 
 
-def _data_of(record: dict[str, Any], name: str) -> Any:
-    stored, part = _decoded(record, name), record["parts"].get(name)
+def _data_of(stored: bytes | None, part: dict[str, str] | None) -> Any:
     if stored is None or part is None:
         return None if stored is None else stored.decode(errors="surrogateescape")
     return stored if part["by"] == "bytes" else json.loads(part["json"], parse_float=_fraction)
@@ -84,28 +86,29 @@ def _fraction(text: str) -> float | Decimal:
     return number if exact in (Decimal(repr(number)), Decimal(f"{number:.{min(digits, 100)}g}")) else exact
 
 
-def warn_of_notes(records: list[dict[str, Any]]) -> None:
+def warn_of_notes(messages: list[DecodedMessage]) -> None:
     """Warns once of each thing that the broker has noted about a decoded key or value."""
     notes: dict[str, str] = {}
-    for record in records:
-        for name, part in record["parts"].items():
+    for message in messages:
+        for name, part in message._record[1].items() if message._record else ():
             if "note" in part:
-                place = f"the {name} at offset {record['offset']} of {record['topic']}-{record['partition']}"
+                place = f"the {name} at offset {message.offset} of {message.topic}-{message.partition}"
                 notes.setdefault(part["note"], place)
     for note, place in notes.items():
         warn(f"{place}: {note}", stacklevel=4)
 
 
-def message_of(record: dict[str, Any]) -> Message:
-    return Message(
-        record["topic"],
-        record["partition"],
-        record["offset"],
-        record["timestamp"],
-        _decoded(record, "key"),
-        _decoded(record, "value"),
-        [(header["key"], _decoded(header, "value")) for header in record["headers"]],
-    )
+def messages_in(columns: dict[str, Any]) -> list[Message]:
+    """Takes a page in the broker's format `columns` or `decoded-columns`."""
+    read = BytesIO(b64decode(columns["base64"])).read
+    keys = [None if size < 0 else read(size) for size in columns["keySizes"]]
+    values = [None if size < 0 else read(size) for size in columns["valueSizes"]]
+    headers: list[list[tuple[str, bytes | None]]] = [[] for _ in keys]
+    for at, key, size in columns["headers"]:
+        headers[at].append((key, None if size < 0 else read(size)))
+    places = repeat(columns["topic"]), columns["partitions"], columns["offsets"], columns["timestamps"]
+    messages = map(Message, *places, keys, values, headers)
+    return list(map(_decoded_message, messages, columns["parts"]) if "parts" in columns else messages)
 
 
 def records_json(records: Iterable[NewRecord]) -> list[dict[str, Any]]:
@@ -124,13 +127,15 @@ def _record_json(record: NewRecord) -> dict[str, Any]:
     if isinstance(record, Message):
         return _copy_json(record)
     given = record if isinstance(record, (dict, Mapping)) else {"value": record}
-    fields = {_field_name(name): value for name, value in given.items()}
-    for name in ("key", "value"):
-        if name in fields:
-            fields.update(_part_json(name, fields[name]))
+    fields: dict[str, Any] = {}
+    for name, value in given.items():
+        if name == "key" or name == "value":
+            _set_part(fields, name, value)
+        else:
+            fields.setdefault(_field_name(name), value)
     if (headers := fields.get("headers")) is not None:
         pairs = _header_pairs(headers) if isinstance(headers, Mapping) else headers
-        fields["headers"] = [{"key": key, **_encoded("value", value)} for key, value in pairs]
+        fields["headers"] = [_header_json(key, value) for key, value in pairs]
     if isinstance(timestamp := fields.get("timestamp"), datetime):
         fields["timestamp"] = round(timestamp.timestamp() * 1000)
     return fields
@@ -141,14 +146,16 @@ def _copy_json(message: Message) -> dict[str, Any]:
     fields = _record_json(
         {name: getattr(message, name) for name in ("key", "value", "headers", "partition", "timestamp")}
     )
-    record = message._record if isinstance(message, DecodedMessage) else None
+    if not isinstance(message, DecodedMessage) or message._record is None:
+        return fields
+    source, parts = message._record
     for name in ("key", "value"):
-        if record is None or (stored := _decoded(record, name)) is None:
+        if (stored := getattr(source, name)) is None:
             continue
-        if _part_json(name, getattr(message, name)) == _part_json(name, _data_of(record, name)):
-            fields.update(_encoded(name, stored))
-        elif name in record["parts"] and fields.get(f"{name}Encoding") == "json":
-            original = {"topic": record["topic"], "base64": b64encode(stored).decode(), "isChanged": True}
+        if _set_part({}, name, getattr(message, name)) == _set_part({}, name, _data_of(stored, parts.get(name))):
+            _set_part(fields, name, stored)
+        elif name in parts and fields.get(f"{name}Encoding") == "json":
+            original = {"topic": source.topic, "base64": b64encode(stored).decode(), "isChanged": True}
             fields[f"{name}Original"] = original
     return fields
 
@@ -163,26 +170,29 @@ def _header_pairs(headers: Mapping[str, Any]) -> list[tuple[str, Any]]:
     return [(key, one) for key, value in headers.items() for one in (value if isinstance(value, list) else [value])]
 
 
-def _decoded(fields: dict[str, Any], name: str) -> bytes | None:
-    if (text := fields[name]) is None:
-        return None
-    return b64decode(text) if f"{name}Encoding" in fields else text.encode()
+_ENCODINGS = {"key": "keyEncoding", "value": "valueEncoding"}
 
 
-def _part_json(name: str, value: object) -> dict[str, str | None]:
+def _set_part(fields: dict[str, Any], name: str, value: object) -> dict[str, Any]:
     """Marks finished JSON, which a format must not take for a string."""
-    is_json = not (value is None or isinstance(value, (str, _BYTES)))
-    return {**_encoded(name, value), **({f"{name}Encoding": "json"} if is_json else {})}
-
-
-def _encoded(name: str, value: object) -> dict[str, str | None]:
-    if isinstance(value, _BYTES):
-        return {name: b64encode(value).decode(), f"{name}Encoding": "base64"}
     if value is None or isinstance(value, str):
-        return {name: value}
-    # Written here, since JavaScript would round large integers.
-    text = _ENCODER.encode(value)
-    return {name: re.sub(f'"{_DIGITS}([^"]+)"', r"\1", text) if _DIGITS in text else text}
+        fields[name] = value
+    elif isinstance(value, _BYTES):
+        fields[name], fields[_ENCODINGS[name]] = b64encode(value).decode(), "base64"
+    else:
+        # Written here, since JavaScript would round large integers.
+        text = _ENCODER.encode(value)
+        fields[name] = re.sub(f'"{_DIGITS}([^"]+)"', r"\1", text) if _DIGITS in text else text
+        fields[_ENCODINGS[name]] = "json"
+    return fields
+
+
+def _header_json(key: str, value: object) -> dict[str, Any]:
+    """The value of a header has no format, so its JSON is text."""
+    header = _set_part({"key": key}, "value", value)
+    if header.get("valueEncoding") == "json":
+        del header["valueEncoding"]
+    return header
 
 
 # The module json cannot write a Decimal as a number, so its digits pass as a string after this mark.

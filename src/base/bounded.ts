@@ -66,6 +66,8 @@ export class SizedCache<Key, Value> {
   readonly #entries = new Map<Key, { readonly value: Value; readonly size: number }>()
   readonly #maxSize: number
   #size = 0
+  /** This entry is last already. Moving it again would only make garbage. */
+  #newest: object | undefined
 
   constructor(maxSize: number) {
     this.#maxSize = maxSize
@@ -77,9 +79,10 @@ export class SizedCache<Key, Value> {
 
   get(key: Key): Value | undefined {
     const entry = this.#entries.get(key)
-    if (entry === undefined) return undefined
+    if (entry === undefined || entry === this.#newest) return entry?.value
     this.#entries.delete(key)
     this.#entries.set(key, entry)
+    this.#newest = entry
     return entry.value
   }
 
@@ -92,6 +95,7 @@ export class SizedCache<Key, Value> {
     this.#size += size
     while (this.#size > this.#maxSize && this.#entries.size > 0) this.#delete(this.#entries.keys().next().value!)
     this.#entries.set(key, { value, size })
+    this.#newest = undefined
     return value
   }
 

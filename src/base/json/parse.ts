@@ -1,4 +1,4 @@
-import { type Json, type JsonNumber, objectOf, SpelledNumber } from './value.ts'
+import { type Json, type JsonNumber, ObjectBuilder, SpelledNumber } from './value.ts'
 
 /**
  * A JSON number may have at most this many characters, and its exponent must be within plus or minus this value. Exact
@@ -8,11 +8,25 @@ const MAX_NUMBER_SIZE = 1000
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
 const EXPONENT = /e[+-]?(\d+)/i
 const LARGE_INTEGER = /^-?[1-9]\d{15,99}$/
-/** Matches a run of ordinary characters in a JSON string. It stops at a quote, a backslash or a control character. */
-const PLAIN_CHARACTERS = /[ !#-[\]-\uffff]*/y
 const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y
 const LINE_COMMENT = /\/\/[^\r\n]*/y
 const WORDS = [true, false, null]
+const TAB = 0x09
+const LINE_FEED = 0x0a
+const RETURN = 0x0d
+const SPACE = 0x20
+const QUOTE = 0x22
+const COMMA = 0x2c
+const SLASH = 0x2f
+const COLON = 0x3a
+const OPEN_LIST = 0x5b
+const BACKSLASH = 0x5c
+const CLOSE_LIST = 0x5d
+const OPEN_OBJECT = 0x7b
+const CLOSE_OBJECT = 0x7d
+const END = -1
+/** JavaScript prints such a number as it is written, if it has at most 15 digits. Matching is faster than printing. */
+const PRINTED_NUMBER = /^(?:0|-?[1-9]\d*|-?(?:[1-9]\d*\.|0\.(?!0{6}))\d*[1-9])$/
 
 export interface JsonOptions {
   /**
@@ -42,7 +56,7 @@ export const parseExactJson = (text: string, options: JsonOptions): Json => new 
 class Parser {
   readonly #text: string
   readonly #options: JsonOptions
-  readonly #hasLines: boolean
+  #isMultiline: boolean | undefined
   #at = 0
   #line = 1
   #lineStart = 0
@@ -50,19 +64,23 @@ class Parser {
   constructor(text: string, options: JsonOptions) {
     this.#text = text
     this.#options = options
-    this.#hasLines = /[\r\n]/.test(text.trimEnd())
+  }
+
+  get #hasLines(): boolean {
+    this.#isMultiline ??= /[\r\n]/.test(this.#text.trimEnd())
+    return this.#isMultiline
   }
 
   whole(): Json {
     const json = this.#value(0)
-    if (this.#peek() !== undefined) throw this.#expected('the end of the text')
+    if (this.#peek() !== END) throw this.#expected('the end of the text')
     return json
   }
 
   #value(depth: number): Json {
     const first = this.#peek()
-    if (first === '"') return this.#string()
-    if (first === '[' || first === '{') return this.#container(first, depth + 1)
+    if (first === QUOTE) return this.#string()
+    if (first === OPEN_LIST || first === OPEN_OBJECT) return this.#container(first, depth + 1)
     const start = this.#at
     if (this.#skip(NUMBER)) return this.#number(start)
     const word = WORDS.find((each) => this.#text.startsWith(String(each), start))
@@ -71,54 +89,69 @@ class Parser {
     return word
   }
 
-  #container(bracket: '[' | '{', depth: number): Json {
+  #container(bracket: number, depth: number): Json {
     const { maxDepth, lines } = this.#options
     if (depth > maxDepth) throw this.#error(`nests more than ${maxDepth} levels deep`)
     const line = this.#line
-    const keys = this.#options.refusesRepeatedKeys ? new Set<string>() : undefined
     this.#at++
-    const json =
-      bracket === '['
-        ? this.#items(']', () => this.#value(depth))
-        : objectOf(this.#items('}', () => this.#member(depth, keys)))
-    if (this.#hasLines) lines?.set(json, line)
+    const json = bracket === OPEN_LIST ? this.#list(depth) : this.#object(depth)
+    if (lines !== undefined && this.#hasLines) lines.set(json, line)
     return json
   }
 
-  #items<T>(end: string, item: () => T): T[] {
-    const items: T[] = []
-    if (this.#accept(end)) return items
-    do items.push(item())
-    while (this.#accept(','))
-    if (!this.#accept(end)) throw this.#expected(`"," or "${end}"`)
+  #list(depth: number): Json {
+    const items: Json[] = []
+    if (this.#accept(CLOSE_LIST)) return items
+    do items.push(this.#value(depth))
+    while (this.#accept(COMMA))
+    if (!this.#accept(CLOSE_LIST)) throw this.#expected('"," or "]"')
     return items
   }
 
-  #member(depth: number, keys: Set<string> | undefined): [string, Json] {
-    if (this.#peek() !== '"') throw this.#expected('a key in double quotes')
-    const key = this.#string()
-    if (keys?.has(key)) throw this.#error(`has the key ${JSON.stringify(key)} twice`)
-    keys?.add(key)
-    if (!this.#accept(':')) throw this.#expected('":"')
-    return [key, this.#value(depth)]
+  #object(depth: number): Json {
+    const builder = new ObjectBuilder()
+    if (this.#accept(CLOSE_OBJECT)) return builder.object
+    do {
+      if (this.#peek() !== QUOTE) throw this.#expected('a key in double quotes')
+      const key = this.#string()
+      if (this.#options.refusesRepeatedKeys && Object.hasOwn(builder.object, key))
+        throw this.#error(`has the key ${JSON.stringify(key)} twice`)
+      if (!this.#accept(COLON)) throw this.#expected('":"')
+      builder.add(key, this.#value(depth))
+    } while (this.#accept(COMMA))
+    if (!this.#accept(CLOSE_OBJECT)) throw this.#expected('"," or "}"')
+    return builder.object
   }
 
   #string(): string {
     const start = this.#at++
     let hasEscapes = false
-    while (this.#skip(PLAIN_CHARACTERS) && this.#skip(ESCAPE)) hasEscapes = true
-    const next = this.#text[this.#at]
-    if (next === '\\') throw this.#error('is not JSON: a string has a backslash that begins no escape; write \\\\')
-    if (next !== '"') throw this.#expected('the closing quote of a string')
+    for (this.#skipPlain(); this.#code() === BACKSLASH; this.#skipPlain()) {
+      if (!this.#skip(ESCAPE))
+        throw this.#error('is not JSON: a string has a backslash that begins no escape; write \\\\')
+      hasEscapes = true
+    }
+    if (this.#code() !== QUOTE) throw this.#expected('the closing quote of a string')
     this.#at++
     return hasEscapes ? JSON.parse(this.#text.slice(start, this.#at)) : this.#text.slice(start + 1, this.#at - 1)
+  }
+
+  /** Stops at a quote, a backslash or a control character. */
+  #skipPlain(): void {
+    const text = this.#text
+    let at = this.#at
+    for (; at < text.length; at++) {
+      const code = text.charCodeAt(at)
+      if (code < SPACE || code === QUOTE || code === BACKSLASH) break
+    }
+    this.#at = at
   }
 
   #number(start: number): JsonNumber {
     const text = this.#text.slice(start, this.#at)
     const number = Number(text)
     if (text.length > 15 && LARGE_INTEGER.test(text) && !Number.isSafeInteger(number)) return BigInt(text)
-    if (String(number) === text) return number
+    if ((text.length <= 15 && PRINTED_NUMBER.test(text)) || String(number) === text) return number
     const exponent = Number(EXPONENT.exec(text)?.[1] ?? 0)
     if (Number.isFinite(number) && Math.max(text.length, exponent) <= MAX_NUMBER_SIZE) return new SpelledNumber(text)
     this.#at = start
@@ -137,18 +170,22 @@ class Parser {
     return true
   }
 
-  #accept(character: string): boolean {
-    if (this.#peek() !== character) return false
+  #accept(code: number): boolean {
+    if (this.#peek() !== code) return false
     this.#at++
     return true
   }
 
-  /** Skips white space and comments, and returns the next character; undefined at the end of the text. */
-  #peek(): string | undefined {
+  #code(): number {
+    return this.#at < this.#text.length ? this.#text.charCodeAt(this.#at) : END
+  }
+
+  /** Skips white space and comments, and returns the code of the next character. */
+  #peek(): number {
     for (;;) {
-      const next = this.#text[this.#at]
-      if (next === ' ' || next === '\n' || next === '\t' || next === '\r') this.#advance()
-      else if (next !== '/' || !this.#options.allowsComments || !this.#skipComment()) return next
+      const next = this.#code()
+      if (next === SPACE || next === LINE_FEED || next === TAB || next === RETURN) this.#advance()
+      else if (next !== SLASH || !this.#options.allowsComments || !this.#skipComment()) return next
     }
   }
 

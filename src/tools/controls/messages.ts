@@ -22,6 +22,14 @@ export interface LogRange {
   readonly upTo: number
 }
 
+export interface LoggedRecord {
+  readonly partition: Pick<Partition, 'topic' | 'index'>
+  readonly record: DecodedRecord
+}
+
+export const messagesIn = (page: readonly LoggedRecord[]): StoredMessage[] =>
+  page.map(({ partition, record }) => messageOf(partition, record))
+
 export const wholeLogs = (partitions: readonly Partition[]): LogRange[] =>
   partitions.map((partition) => ({ partition, from: 0, upTo: partition.log.lastStableOffset() }))
 
@@ -29,20 +37,23 @@ export const wholeLogs = (partitions: readonly Partition[]): LogRange[] =>
  * Yields, in pages, the records that a consumer with read_committed would get from the given ranges.
  * The records of different partitions are merged by timestamp, and the records of each partition keep their order.
  */
-export async function* committedPages(ranges: readonly LogRange[]): AsyncGenerator<StoredMessage[], void, void> {
+export async function* committedPages(ranges: readonly LogRange[]): AsyncGenerator<LoggedRecord[], void, void> {
   const readBytes = Math.min(READ_BYTES, Math.ceil(MERGE_READ_BYTES / ranges.length))
   const all = ranges.map((range) => new RecordCursor(range, readBytes))
   await Promise.all(all.map((cursor) => cursor.nextBatch()))
   const cursors = all.filter(({ record }) => record !== undefined).sort(latestFirst)
   while (cursors.length > 0) {
-    const page: StoredMessage[] = []
+    const page: LoggedRecord[] = []
     for (let bytes = 0; cursors.length > 0 && page.length < PAGE.records && bytes < PAGE.bytes;) {
-      const cursor = cursors.pop()!
-      page.push(messageOf(cursor.partition, cursor.record!))
+      const cursor = cursors.at(-1)!
+      page.push({ partition: cursor.partition, record: cursor.record! })
       bytes += bytesOf(cursor.record!)
-      if (!cursor.nextInBatch() && !(await cursor.nextBatch())) continue
-      const place = countWhile(cursors.length, (index) => latestFirst(cursors[index]!, cursor) < 0)
-      cursors.splice(place, 0, cursor)
+      if (!cursor.nextInBatch() && !(await cursor.nextBatch())) cursors.pop()
+      else if (cursors.length > 1 && latestFirst(cursors.at(-2)!, cursor) > 0) {
+        cursors.pop()
+        const place = countWhile(cursors.length, (index) => latestFirst(cursors[index]!, cursor) < 0)
+        cursors.splice(place, 0, cursor)
+      }
     }
     yield page
   }
@@ -51,8 +62,11 @@ export async function* committedPages(ranges: readonly LogRange[]): AsyncGenerat
 const latestFirst = (one: RecordCursor, other: RecordCursor): number =>
   other.rank - one.rank || other.partition.index - one.partition.index
 
-const bytesOf = ({ key, value, headers }: DecodedRecord): number =>
-  [{ key, value }, ...headers].reduce((sum, part) => sum + 1 + (part.key?.length ?? 0) + (part.value?.length ?? 0), 0)
+function bytesOf(record: DecodedRecord): number {
+  let bytes = 1 + (record.key?.length ?? 0) + (record.value?.length ?? 0)
+  for (const { key, value } of record.headers) bytes += 1 + key.length + (value?.length ?? 0)
+  return bytes
+}
 
 /** A position in the committed records of a partition. Its methods return false if there is no further record. */
 class RecordCursor {
@@ -136,10 +150,10 @@ export async function foldLatest(ranges: readonly LogRange[], latest = new Lates
 export function* latestPages(
   latest: LatestRecords,
   from?: (partition: number) => number,
-): Generator<StoredMessage[], void, void> {
-  let [page, bytes] = [[] as StoredMessage[], 0]
+): Generator<LoggedRecord[], void, void> {
+  let [page, bytes] = [[] as LoggedRecord[], 0]
   for (const { topic, partition, record } of latest.records(from)) {
-    page.push(messageOf({ topic, index: partition }, record))
+    page.push({ partition: { topic, index: partition }, record })
     bytes += bytesOf(record)
     if (page.length < PAGE.records && bytes < PAGE.bytes) continue
     yield page

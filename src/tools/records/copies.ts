@@ -42,7 +42,8 @@ class WithOrigin extends Existing {
 /** `{ ...message }` loses the bytes, but has the same objects for the headers and the timestamp. */
 export function keepOrigin({ topic, offset, bytes, key, value, headers, timestamp }: StoredMessage): void {
   const origin = { topic, offset, bytes, key, value }
-  for (const object of [headers, timestamp]) new WithOrigin(object, origin)
+  new WithOrigin(headers, origin)
+  new WithOrigin(timestamp, origin)
 }
 
 export const originOf = ({ headers, timestamp }: Partial<Pick<Message, 'headers' | 'timestamp'>>): Origin | undefined =>

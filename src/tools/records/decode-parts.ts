@@ -3,7 +3,7 @@ import type { DecodedRecord } from '../../../protocol/records/record.ts'
 import type { RecordPart } from '../../registry/records/framing.ts'
 import type { StoredMessage } from './message-types.ts'
 import { placeOf } from './messages.ts'
-import type { ReadPart, ReadParts } from './read-parts.ts'
+import { GuessedPart, type ReadPart, type ReadParts } from './read-parts.ts'
 import type { Serdes } from './serdes.ts'
 
 /**
@@ -28,14 +28,13 @@ export async function decodeParts(
   const hasValues = decoding !== 'typed-key' && decoding !== 'typed-none'
   const isTyped = hasValues && decoding.startsWith('typed')
   const subject = isTyped && messages[0] ? await serdes?.usualSubject(messages[0].topic, 'value') : undefined
-  const readValue = async (message: StoredMessage): Promise<ReadPart | undefined> => {
-    const value =
-      serdes &&
-      (await partOf(serdes, message, 'value').catch((error) => {
-        // A service may have passed on the header with the schema id of its input.
-        if (isTyped && !subject && !serdes.formatOf(message.topic, 'value') && guessed(message, true)) return undefined
-        throw error
-      }))
+  const readValue = (from: Serdes, message: StoredMessage) =>
+    partOf(from, message, 'value').catch((error) => {
+      // A service may have passed on the header with the schema id of its input.
+      if (isTyped && !subject && !from.formatOf(message.topic, 'value') && guessed(message, true)) return undefined
+      throw error
+    })
+  const orGuessed = (message: StoredMessage, value: ReadPart | undefined): ReadPart | undefined => {
     if (value !== undefined || message.value === null || decoding === 'schemas') return value
     if (subject)
       throw new RangeError(
@@ -46,7 +45,10 @@ export async function decodeParts(
   const decoded: ReadParts[] = []
   for (const message of messages) {
     const key = serdes && hasKeys ? await partOf(serdes, message, 'key') : undefined
-    decoded.push({ key, value: hasValues ? await readValue(message) : undefined })
+    decoded.push({
+      key,
+      value: hasValues ? orGuessed(message, serdes && (await readValue(serdes, message))) : undefined,
+    })
   }
   return decoded
 }
@@ -85,5 +87,5 @@ function guessed(message: StoredMessage, mayBeText: boolean): ReadPart | undefin
     throw new RangeError(`${placeOf(message, 'value')} ${problem}`)
   }
   if (data === null && !mayBeText) throw storedNull(message, 'value')
-  return mayBeText && (typeof data !== 'object' || data === null) ? undefined : { json: text, by: 'guess' }
+  return mayBeText && (typeof data !== 'object' || data === null) ? undefined : new GuessedPart(text, data)
 }

@@ -45,14 +45,17 @@ export const recordsToWrite = (records: unknown, source: string): PlacedRecord[]
   ...checkedRecords(listOfRecords(records, source), source),
 ]
 
+const weightOf = ({ key, value }: { key: Buffer | string | null; value: Buffer | null }): number =>
+  1 + ((key?.length ?? 0) + (value?.length ?? 0)) / BYTES_PER_WEIGHT
+
 /** Divides records into lists, each small enough to be processed without blocking the event loop for long. */
 export function* inSteps(records: Iterable<PlacedRecord>): Generator<PlacedRecord[]> {
   let step: PlacedRecord[] = []
   let weight = 0
   for (const record of records) {
     step.push(record)
-    for (const { key, value } of [record, ...record.headers])
-      weight += 1 + ((key?.length ?? 0) + (value?.length ?? 0)) / BYTES_PER_WEIGHT
+    weight += weightOf(record)
+    for (const header of record.headers) weight += weightOf(header)
     if (weight < STEP_WEIGHT) continue
     yield step
     step = []
@@ -71,7 +74,7 @@ function inPlace<T>(place: string, convert: () => T): T {
 }
 
 const checkedRecord = (record: unknown, place: string): PlacedRecord =>
-  inPlace(place, () => ({ ...fromRecordJson(recordAsJson(record)), place }))
+  inPlace(place, () => Object.assign(fromRecordJson(recordAsJson(record)), { place }))
 
 /** Validates records, and returns them as the JSON from which another process makes the same bytes. */
 export const recordsToSend = (records: unknown, source: string): unknown[] =>
@@ -91,17 +94,19 @@ function recordAsJson(record: unknown): unknown {
   if (typeof record === 'string' || ArrayBuffer.isView(record)) return encoded('value', record)
   if (!isObject(record)) return record
   refuseOpaque(record, 'record')
-  const { bytes: _, ...fields } = withOriginals(record)
+  const fields = { ...withOriginals(record) }
+  if ('bytes' in fields) delete fields.bytes
   const { headers, timestamp } = fields
   refuseOpaque(headers, 'headers')
   if (timestamp !== undefined)
     fields.timestamp = types.isDate(timestamp) ? timestamp.getTime() : fromTemporal('timestamp', 'time', timestamp)
   for (const name of PARTS) {
     const data = fields[name]
+    if (data === undefined || data === null || typeof data === 'string') continue
     if (!types.isAnyArrayBuffer(data) && !ArrayBuffer.isView(data)) refuseOpaque(data, name)
     if (!(name === 'key' ? fields.keyEncoding : fields.valueEncoding)) Object.assign(fields, encoded(name, data))
   }
-  fields.headers = headersAsJson(headers)
+  if (headers !== undefined) fields.headers = headersAsJson(headers)
   return fields
 }
 

@@ -22,7 +22,8 @@ export function messageOf(
     timestamp: new Date(timestamp),
     key: exactText(key),
     value: exactText(value),
-    headers: Object.fromEntries(headers.map((header) => [header.key, exactText(header.value)])),
+    headers:
+      headers.length === 0 ? {} : Object.fromEntries(headers.map((header) => [header.key, exactText(header.value)])),
     topic,
     partition: index,
   }
@@ -34,15 +35,17 @@ export function messageOf(
 export const placeOf = ({ topic, partition, offset }: Pick<Message, 'topic' | 'partition' | 'offset'>, part: string) =>
   `the ${part} at offset ${offset} of ${topic}-${partition}`
 
-/** Returns a message with the parts that have been decoded. */
+/** Puts the parts that have been decoded into a new message of `messageOf`, and returns it. */
 export function decodedMessage(message: StoredMessage, parts: ReadParts): DecodedMessage {
   for (const part of PARTS) {
     const read = parts[part]
     if (read?.note) warnOnce(`${message.topic} ${read.note}`, `${placeOf(message, part)}: ${read.note}`)
   }
   originOf(message)!.parts = parts
-  const [key, value] = PARTS.map((part) => (parts[part] ? dataOf(parts[part]) : message[part]))
-  return withBytes({ ...message, key, value }, message.bytes)
+  const decoded: { key: unknown; value: unknown } = message
+  if (parts.key) decoded.key = dataOf(parts.key)
+  if (parts.value) decoded.value = dataOf(parts.value)
+  return message
 }
 
 export const withPart = (message: DecodedMessage, part: RecordPart, data: unknown): DecodedMessage =>

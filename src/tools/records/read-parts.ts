@@ -16,6 +16,25 @@ export interface ReadPart {
   readonly note?: string | undefined
 }
 
+/** Only parsing shows that a text is JSON. The first reader gets that result, and may change it. */
+export class GuessedPart implements ReadPart {
+  readonly json: string
+  readonly by = 'guess'
+  #parsed: unknown
+
+  constructor(json: string, parsed: unknown) {
+    this.json = json
+    this.#parsed = parsed
+  }
+
+  static parse(part: ReadPart): unknown {
+    if (!(#parsed in part) || part.#parsed === undefined) return JSON.parse(part.json)
+    const parsed = part.#parsed
+    part.#parsed = undefined
+    return parsed
+  }
+}
+
 export interface ReadParts {
   readonly key?: ReadPart | undefined
   readonly value?: ReadPart | undefined
@@ -43,7 +62,7 @@ export function withLargeDoubles(json: Json): Json {
 export function dataOf(part: ReadPart): unknown {
   if (part.by === 'bytes') return Buffer.from(JSON.parse(part.json), 'base64')
   const exact = LONG_NUMBER.test(part.json) ? exactJsonOf(part) : undefined
-  return exact === undefined ? JSON.parse(part.json) : withNumbers(exact, forJavaScript)
+  return exact === undefined ? GuessedPart.parse(part) : withNumbers(exact, forJavaScript)
 }
 
 /**
@@ -53,7 +72,7 @@ export function dataOf(part: ReadPart): unknown {
 export function jsonForHttp(part: ReadPart): string {
   if (part.by === 'format' || part.by === 'bytes') return part.json
   const exact = LONG_NUMBER.test(part.json) ? exactJsonOf(part) : undefined
-  if (exact === undefined) return JSON.stringify(JSON.parse(part.json))
+  if (exact === undefined) return JSON.stringify(GuessedPart.parse(part))
   return printJson(
     withNumbers(exact, (number) => {
       const data = forJavaScript(number)

@@ -154,17 +154,19 @@ export function fromRecordJson(json: unknown): NewRecord {
   if (topic !== null && typeof topic !== 'string') throw new RecordJsonError('"topic" must be a string')
   if (partition !== null && !isWhole(partition, 0, MAX_INT32))
     throw new RecordJsonError(`"partition" must be a whole number from 0, got ${shown(partition)}`)
-  const [key, value] = [partOf(json, 'key'), partOf(json, 'value')]
-  return {
+  const key = partOf(json, 'key')
+  const value = partOf(json, 'value')
+  const record: { -readonly [Name in keyof NewRecord]: NewRecord[Name] } = {
     topic: topic ?? undefined,
     partition: partition ?? undefined,
     timestamp: timestampOf(json.timestamp ?? undefined),
     key: key.bytes,
     value: value.bytes,
     headers: headersOf(json.headers ?? []),
-    ...(json.partitioner !== undefined && { partitioner: partitionerOf(json.partitioner) }),
-    ...((key.given || value.given) && { given: { key: key.given, value: value.given } }),
   }
+  if (json.partitioner !== undefined) record.partitioner = partitionerOf(json.partitioner)
+  if (key.given || value.given) record.given = { key: key.given, value: value.given }
+  return record
 }
 
 /**
@@ -179,7 +181,8 @@ function isPlainDocument(json: Fields): boolean {
 
 /** Returns the bytes of a key or value that no format encodes, and how a format must take them. */
 function partOf(json: Fields, part: RecordPart): { bytes: Buffer | null; given: Given | undefined } {
-  const [data, mark] = [json[part] ?? null, (part === 'key' ? json.keyEncoding : json.valueEncoding) ?? undefined]
+  const data = (part === 'key' ? json.key : json.value) ?? null
+  const mark = (part === 'key' ? json.keyEncoding : json.valueEncoding) ?? undefined
   refuseOpaque(data, part)
   const encoding = encodingOf(json, part)
   const original = originalOf(part === 'key' ? json.keyOriginal : json.valueOriginal, part)

@@ -31,7 +31,11 @@ export const jsonKindOf = (type: AvroType): string => JSON_KINDS[type.kind]
  * Returns whether a union has several branches of the same JSON kind (`int` and `long` are both numbers, for example).
  * A value of such a union is written as `{"branch": value}`, as in Avro's JSON encoding.
  */
-export const isAmbiguous = ({ branches }: UnionType): boolean =>
+export const isAmbiguous = (union: UnionType): boolean => ambiguities.getOrInsertComputed(union, repeatsKind)
+
+const ambiguities = new WeakMap<UnionType, boolean>()
+
+const repeatsKind = ({ branches }: UnionType): boolean =>
   // Checks whether two branches of the union have the same JSON type. With more than six branches that is certain,
   // since JSON has only six types.
   branches.length > 6 || new Set(branches.map(jsonKindOf)).size < branches.length

@@ -46,14 +46,16 @@ export function checkWire(type: DescMessage, bytes: Buffer, budget: Budget, regi
 }
 
 function layoutOf(type: DescMessage): Layout {
-  const layout = layouts.get(type) ?? {
+  return layouts.getOrInsertComputed(type, newLayout)
+}
+
+function newLayout(type: DescMessage): Layout {
+  return {
     typeName: type.typeName,
     isExtensible: type.proto.extensionRange.length > 0,
     slots: new Map(type.fields.map((field) => [field.number, slotOf(field)])),
     required: type.fields.filter((field) => field.presence === REQUIRED).map((field) => field.number),
   }
-  layouts.set(type, layout)
-  return layout
 }
 
 function slotOf(field: DescField): Slot {
@@ -123,7 +125,8 @@ class Walk {
     const starts = startsFor(layout)
     while (this.#at < end || group !== undefined) {
       const tag = this.#varint(end)
-      const [number, wire] = [Math.floor(tag / 8), tag % 8]
+      const number = Math.floor(tag / 8)
+      const wire = tag % 8
       if (wire === Wire.END_GROUP && number === group) break
       if (number === 0 || tag >= 2 ** 32) throw this.#error(`a field has the number ${number}`)
       const slot = layout.slots.get(number)

@@ -12,18 +12,19 @@ import type { ReadParts } from '../../records/read-parts.ts'
 import { parseWithRecords } from '../../records/record-file.ts'
 import { NO_FORMATS, PARTS, type StatedFormats, type StatedTopic, statedOf } from '../../records/stated-formats.ts'
 import type { ChaosTimeline } from '../chaos-timeline.ts'
-import type {
-  BrokerControls,
-  EventSelection,
-  ProducedRecord,
-  RunningNode,
-  StoredMessage,
-  TestControls,
-} from '../controls.ts'
+import type { BrokerControls, EventSelection, ProducedRecord, RunningNode, TestControls } from '../controls.ts'
 import { memberOf } from '../members.ts'
-import { decodedJsonOf, httpPartsJsonOf, partsJsonOf, recordJsonOf, textJsonOf } from '../remote/message-json.ts'
+import type { LoggedRecord } from '../messages.ts'
+import {
+  columnsJsonOf,
+  decodedJsonOf,
+  httpPartsJsonOf,
+  partsJsonOf,
+  recordJsonOf,
+  textJsonOf,
+} from '../remote/message-json.ts'
 import type { TopicSettings } from '../typed-topic.ts'
-import type { MessagePages, PagedReads, PageOptions } from '../waits/message-waits.ts'
+import type { MessagePages, PagedReads, PageOptions, ReadPage } from '../waits/message-waits.ts'
 import { CHAOS_ROUTES, type HttpChaos } from './chaos-routes.ts'
 import { ref } from './http-schemas.ts'
 import { ANSWER_ROUTE, asking, IDLE, TEST_ROUTES, type WithTests } from './test-routes.ts'
@@ -95,7 +96,7 @@ const READ_FIELDS = {
   latest: optional('boolean', 'Only the newest record of each key in each partition, without deleted keys.'),
   format: optional(
     'string',
-    "text (the default); records for all headers, and bytes as base64; decoded for JSON, by the topic's formats and the schema registry. The packages for tests use the formats that end with parts.",
+    "text (the default); records for all headers, and bytes as base64; decoded for JSON, by the topic's formats and the schema registry. The packages for tests use the formats that end with parts or columns.",
   ),
 }
 
@@ -107,20 +108,29 @@ const MESSAGES_FIELDS = {
 
 const CHANGES_FIELDS = { cursor: optional('integer', 'The cursor of the last answer.'), ...READ_FIELDS }
 
-const MESSAGE_LIST = list({ anyOf: [ref('Message'), ref('Record'), ref('DecodedMessage')] })
+const MESSAGE_LIST = list({ anyOf: [ref('Message'), ref('Record'), ref('DecodedMessage'), ref('Columns')] })
 
-type MessageFormat = readonly [Decoding | undefined, (message: StoredMessage, parts: ReadParts) => unknown]
+type MessageFormat = readonly [Decoding | undefined, (page: ReadPage) => unknown[]]
+
+const each =
+  (jsonOf: (record: LoggedRecord, parts: ReadParts) => unknown): MessageFormat[1] =>
+  ({ records, parts }) =>
+    records.map((record, at) => jsonOf(record, parts?.[at] ?? {}))
+
+const inColumns: MessageFormat[1] = ({ records, parts }) => [columnsJsonOf(records, parts)]
 
 const MESSAGE_FORMATS: Readonly<Record<string, MessageFormat>> = {
-  text: [undefined, textJsonOf],
-  records: [undefined, recordJsonOf],
-  decoded: ['schemas-or-json', decodedJsonOf],
-  parts: ['schemas-or-json', httpPartsJsonOf],
-  'decoded-parts': ['schemas', partsJsonOf],
-  'typed-parts': ['typed', partsJsonOf],
-  'typed-key-parts': ['typed-key', partsJsonOf],
-  'typed-value-parts': ['typed-value', partsJsonOf],
-  'typed-none-parts': ['typed-none', partsJsonOf],
+  text: [undefined, each(textJsonOf)],
+  records: [undefined, each(recordJsonOf)],
+  columns: [undefined, inColumns],
+  decoded: ['schemas-or-json', each(decodedJsonOf)],
+  parts: ['schemas-or-json', each(httpPartsJsonOf)],
+  'decoded-columns': ['schemas-or-json', inColumns],
+  'decoded-parts': ['schemas', each(partsJsonOf)],
+  'typed-parts': ['typed', each(partsJsonOf)],
+  'typed-key-parts': ['typed-key', each(partsJsonOf)],
+  'typed-value-parts': ['typed-value', each(partsJsonOf)],
+  'typed-none-parts': ['typed-none', each(partsJsonOf)],
 }
 
 function readingOf(format = 'text'): Pick<PageOptions, 'decode' | 'logsNotes'> {
@@ -134,7 +144,7 @@ async function listOf({ pages }: MessagePages, format = 'text'): Promise<PagedLi
   // A record that cannot be decoded must be found before the status is sent.
   if (decode) for await (const _ of pages()) await ownLoopTurn()
   return new PagedList(async function* () {
-    for await (const page of pages()) yield page.map(([message, parts]) => jsonOf(message, parts))
+    for await (const page of pages()) yield jsonOf(page)
   })
 }
 

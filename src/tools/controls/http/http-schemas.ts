@@ -100,6 +100,22 @@ export const SCHEMAS = {
       ),
     },
   ),
+  Columns: object(
+    {
+      topic: text,
+      partitions: list(integer),
+      offsets: list(integer),
+      timestamps: list(integer),
+      keySizes: doc(list(integer), 'In bytes; -1 stands for null.'),
+      valueSizes: list(integer),
+      headers: doc(
+        list({ type: 'array' }),
+        'For each header: the index of its record, its key, and the size of its value.',
+      ),
+      base64: doc(text, 'The bytes of all keys, then of all values, then of the values of all headers.'),
+    },
+    { parts: doc(list({ type: 'object' }), 'In the format decoded-columns: the parts of each record.') },
+  ),
   NewRecord: object(
     { value: { description: 'Text, null for a tombstone, or any other value, which is written as JSON.' } },
     {

@@ -6,39 +6,58 @@ import { jsonForHttp, type ReadPart, type ReadParts } from '../../records/read-p
 import { fromRecordJson, type RecordJson, toRecordJson } from '../../records/record-json.ts'
 import { PARTS } from '../../records/stated-formats.ts'
 import type { StoredMessage } from '../controls.ts'
+import type { LoggedRecord } from '../messages.ts'
 
-export const recordJsonOf = ({ topic, partition, offset, timestamp, bytes }: StoredMessage): RecordJson =>
-  toRecordJson(topic, partition, {
-    key: bytes.key,
-    value: bytes.value,
-    headers: bytes.headers,
-    offset,
-    timestamp: timestamp.getTime(),
-  } as DecodedRecord)
+export const recordJsonOf = ({ partition, record }: LoggedRecord): RecordJson =>
+  toRecordJson(partition.topic, partition.index, record)
 
 /** Many parsers of JSON refuse half of a surrogate pair, so here binary data has U+FFFD. */
-export const textJsonOf = (message: StoredMessage): object => ({
-  ...message,
-  key: message.key?.toWellFormed() ?? null,
-  value: message.value?.toWellFormed() ?? null,
-  headers: Object.fromEntries(
-    Object.entries(message.headers).map(([name, text]) => [name, text?.toWellFormed() ?? null]),
-  ),
-})
+export function textJsonOf({ partition, record }: LoggedRecord): object {
+  const message = messageOf(partition, record)
+  return {
+    ...message,
+    key: message.key?.toWellFormed() ?? null,
+    value: message.value?.toWellFormed() ?? null,
+    headers: Object.fromEntries(
+      Object.entries(message.headers).map(([name, text]) => [name, text?.toWellFormed() ?? null]),
+    ),
+  }
+}
 
 /** The message with JSON in place of the parts that have been decoded. */
-export function decodedJsonOf(message: StoredMessage, parts: ReadParts): object {
+export function decodedJsonOf({ partition, record }: LoggedRecord, parts: ReadParts): object {
+  const message = messageOf(partition, record)
   const [key, value] = PARTS.map((part) => (parts[part] ? new JsonText(jsonForHttp(parts[part])) : message[part]))
   return { ...message, key, value }
 }
 
 /** Every byte, and the decoded parts for `connect`. */
-export const partsJsonOf = (message: StoredMessage, parts: ReadParts) => ({ ...recordJsonOf(message), parts })
+export const partsJsonOf = (logged: LoggedRecord, parts: ReadParts) => ({ ...recordJsonOf(logged), parts })
+
+const forHttp = (part: ReadPart | undefined) => part && { ...part, json: jsonForHttp(part) }
+const httpPartsOf = ({ key, value }: ReadParts): ReadParts => ({ key: forHttp(key), value: forHttp(value) })
 
 /** The same for the packages of other languages, with the JSON of `decodedJsonOf`. */
-export function httpPartsJsonOf(message: StoredMessage, { key, value }: ReadParts) {
-  const forHttp = (part: ReadPart | undefined) => part && { ...part, json: jsonForHttp(part) }
-  return partsJsonOf(message, { key: forHttp(key), value: forHttp(value) })
+export const httpPartsJsonOf = (logged: LoggedRecord, parts: ReadParts) => partsJsonOf(logged, httpPartsOf(parts))
+
+/** One object for many records, since an object for each takes Python several times as long. See the schema `Columns`. */
+export function columnsJsonOf(records: readonly LoggedRecord[], parts: readonly ReadParts[] | undefined): object {
+  const pieces: Buffer[] = []
+  const sizeOf = (bytes: Buffer | null): number => {
+    if (bytes !== null) pieces.push(bytes)
+    return bytes?.length ?? -1
+  }
+  return {
+    topic: records[0]!.partition.topic,
+    partitions: records.map(({ partition }) => partition.index),
+    offsets: records.map(({ record }) => record.offset),
+    timestamps: records.map(({ record }) => record.timestamp),
+    keySizes: records.map(({ record }) => sizeOf(record.key)),
+    valueSizes: records.map(({ record }) => sizeOf(record.value)),
+    headers: records.flatMap(({ record }, at) => record.headers.map(({ key, value }) => [at, key, sizeOf(value)])),
+    base64: new JsonText(`"${Buffer.concat(pieces).toString('base64')}"`),
+    parts: parts?.map(httpPartsOf),
+  }
 }
 
 /** Takes the result of `recordJsonOf` or `partsJsonOf`. */

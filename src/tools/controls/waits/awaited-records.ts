@@ -1,7 +1,7 @@
 import { LatestRecords } from '../../records/latest.ts'
 import { mergedByTime } from '../../records/merged.ts'
 import type { MessageTest, StoredMessage } from '../controls.ts'
-import { committedPages, foldLatest, type LogRange, latestPages } from '../messages.ts'
+import { committedPages, foldLatest, type LogRange, latestPages, messagesIn } from '../messages.ts'
 import type { Convert } from '../typed-topic.ts'
 
 /**
@@ -55,7 +55,7 @@ export class AwaitedRecords {
       ? latestPages(await foldLatest(ranges, this.#latest), (partition) => starts.get(partition) ?? Infinity)
       : committedPages(ranges)
     for await (const page of pages)
-      for (const message of await this.#convert(page)) {
+      for (const message of await this.#convert(messagesIn(page))) {
         this.#all.push(message)
         this.#judge(message)
       }

@@ -2,8 +2,7 @@
 import type { Partition } from '../../../replica/partition.ts'
 import type { ClusterView } from '../../local-cluster/cluster-view.ts'
 import { unlessInterrupted } from '../../local-cluster/waits.ts'
-import type { StoredMessage } from '../controls.ts'
-import { committedPages, type LogRange } from '../messages.ts'
+import { committedPages, type LoggedRecord, type LogRange } from '../messages.ts'
 
 const partitionsOf = (ranges: readonly LogRange[]): Partition[] => ranges.map(({ partition }) => partition)
 
@@ -30,7 +29,7 @@ export async function readAtLeaders<Result extends object>(
 }
 
 /** Like `committedPages`, and goes on after the last page that it has yielded. */
-export async function* pagesAtLeaders(view: ClusterView, given: readonly LogRange[]): AsyncGenerator<StoredMessage[]> {
+export async function* pagesAtLeaders(view: ClusterView, given: readonly LogRange[]): AsyncGenerator<LoggedRecord[]> {
   const nextOffsets = new Map<number, number>()
   for (let ranges = given; ; ranges = await atNewLeaders(view, ranges)) {
     const pages = committedPages(
@@ -40,7 +39,7 @@ export async function* pagesAtLeaders(view: ClusterView, given: readonly LogRang
       const next = await view.reading(partitionsOf(ranges), pages.next()).catch(unlessInterrupted)
       if (next === undefined) break
       if (next.done) return
-      for (const { partition, offset } of next.value) nextOffsets.set(partition, offset + 1)
+      for (const { partition, record } of next.value) nextOffsets.set(partition.index, record.offset + 1)
       yield next.value
     }
   }

@@ -13,7 +13,16 @@ import type { ReadParts } from '../../records/read-parts.ts'
 import type { KnownGroups } from '../application/known-groups.ts'
 import { readElsewhere, writtenElsewhere } from '../application/misdirected.ts'
 import type { DecodeOptions, MessageTest, MessageWaitOptions, ReadOptions, StoredMessage } from '../controls.ts'
-import { committedPages, countCommitted, foldLatest, type LogRange, latestPages, wholeLogs } from '../messages.ts'
+import {
+  committedPages,
+  countCommitted,
+  foldLatest,
+  type LoggedRecord,
+  type LogRange,
+  latestPages,
+  messagesIn,
+  wholeLogs,
+} from '../messages.ts'
 import type { Convert, TopicSource, TypedRead } from '../typed-topic.ts'
 import { AwaitedRecords } from './awaited-records.ts'
 import { pagesAtLeaders, readAtLeaders } from './changing-leaders.ts'
@@ -60,7 +69,7 @@ export async function messagesOf(
   const read = async (ranges: readonly LogRange[]): Promise<StoredMessage[]> => {
     const messages: StoredMessage[] = []
     for await (const page of latest ? latestPages(await foldLatest(ranges)) : committedPages(ranges))
-      messages.push(...page)
+      messages.push(...messagesIn(page))
     return messages
   }
   return view.waits.outsideOutage(async () => {
@@ -133,9 +142,15 @@ const canReplicate = ({ stalledBrokers, faultyNodes }: ClusterView, { isr, hasEn
   hasEnoughInSync &&
   !isr.some((id) => faultyNodes?.isIsolated(id) || stalledBrokers.some(({ nodeId }) => nodeId === id))
 
+export interface ReadPage {
+  readonly records: readonly LoggedRecord[]
+  /** Has an item for each record, if the read decodes. */
+  readonly parts: readonly ReadParts[] | undefined
+}
+
 export interface MessagePages {
   /** Reads the same records each time that it is called. */
-  pages(): AsyncIterable<readonly (readonly [StoredMessage, ReadParts])[]>
+  pages(): AsyncIterable<ReadPage>
 }
 
 export interface PageOptions extends MessageWaitOptions {
@@ -192,10 +207,11 @@ export class PagedReads {
     let mustWarn = options.logsNotes
     return {
       async *pages() {
-        for await (const page of latest ? latestPages(latest) : pagesAtLeaders(view, ranges)) {
-          const parts = decode && (await decodedParts(view, decode, page))
-          if (mustWarn && parts) mustWarn = !warnOfNote(view, page, parts)
-          yield page.map((message, at) => [message, parts?.[at] ?? {}] as const)
+        for await (const records of latest ? latestPages(latest) : pagesAtLeaders(view, ranges)) {
+          const messages = decode ? messagesIn(records) : []
+          const parts = decode && (await decodedParts(view, decode, messages))
+          if (mustWarn && parts) mustWarn = !warnOfNote(view, messages, parts)
+          yield { records, parts }
         }
       },
     }
