@@ -107,8 +107,8 @@ def messages_in(columns: dict[str, Any]) -> list[Message]:
     for at, key, size in columns["headers"]:
         headers[at].append((key, None if size < 0 else read(size)))
     places = repeat(columns["topic"]), columns["partitions"], columns["offsets"], columns["timestamps"]
-    messages = map(Message, *places, keys, values, headers)
-    return list(map(_decoded_message, messages, columns["parts"]) if "parts" in columns else messages)
+    messages = map(Message, *places, keys, values, headers, strict=False)
+    return list(map(_decoded_message, messages, columns["parts"], strict=True) if "parts" in columns else messages)
 
 
 def records_json(records: Iterable[NewRecord]) -> list[dict[str, Any]]:
