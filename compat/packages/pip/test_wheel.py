@@ -381,6 +381,22 @@ def test_a_kafka_container_refuses_by_name_what_needs_a_container():
         KafkaContainer().with_env("KAFKA_LISTENERS", "PLAINTEXT://:0").start()
 
 
+def test_a_wait_asks_the_idle_function_until_it_says_yes(odradek_broker):
+    answers = []
+    with odradek_broker.use(between="clear", idle={"stock": lambda: answers.pop() if answers else True}):
+        answers += [False, False]
+        odradek_broker.wait_for_idle()
+        assert answers == []
+
+
+def test_a_long_topic_keeps_its_order_its_nulls_and_its_headers(odradek_broker):
+    keys, values = [None, b"", b"\xff"], [b"", None, "Müller".encode(), b"\x00"]
+    written = [(keys[at % 3], values[at % 4], [("a", None), ("a", b"%d" % at)][: at % 5]) for at in range(1201)]
+    records = [{"key": key, "value": value, "headers": headers, "partition": 0} for key, value, headers in written]
+    odradek_broker.produce("long", records)
+    assert [(one.key, one.value, one.headers) for one in odradek_broker.messages("long")] == written
+
+
 def test_the_tests_above_have_called_every_route(odradek_broker):
     paths = json.loads(fetch(f"{odradek_broker.controls_url}/openapi.json"))["paths"]
     routes = [f"{method.upper()} {path}" for path in paths for method in paths[path]]

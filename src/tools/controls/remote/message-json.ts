@@ -47,7 +47,7 @@ export function columnsJsonOf(records: readonly LoggedRecord[], parts: readonly 
     if (bytes !== null) pieces.push(bytes)
     return bytes?.length ?? -1
   }
-  return {
+  const head = JSON.stringify({
     topic: records[0]!.partition.topic,
     partitions: records.map(({ partition }) => partition.index),
     offsets: records.map(({ record }) => record.offset),
@@ -55,9 +55,10 @@ export function columnsJsonOf(records: readonly LoggedRecord[], parts: readonly 
     keySizes: records.map(({ record }) => sizeOf(record.key)),
     valueSizes: records.map(({ record }) => sizeOf(record.value)),
     headers: records.flatMap(({ record }, at) => record.headers.map(({ key, value }) => [at, key, sizeOf(value)])),
-    base64: new JsonText(`"${Buffer.concat(pieces).toString('base64')}"`),
     parts: parts?.map(httpPartsOf),
-  }
+  })
+  // Base64 needs no escapes.
+  return new JsonText(`${head.slice(0, -1)},"base64":"${Buffer.concat(pieces).toString('base64')}"}`)
 }
 
 /** Takes the result of `recordJsonOf` or `partsJsonOf`. */
