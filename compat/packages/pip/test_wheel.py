@@ -393,8 +393,8 @@ def test_a_long_topic_keeps_its_order_its_nulls_and_its_headers(odradek_broker):
     keys, values = [None, b"", b"\xff"], [b"", None, "Müller".encode(), b"\x00"]
     written = [(keys[at % 3], values[at % 4], [("a", None), ("a", b"%d" % at)][: at % 5]) for at in range(1201)]
     records = [{"key": key, "value": value, "headers": headers, "partition": 0} for key, value, headers in written]
-    odradek_broker.produce("long", records)
-    assert [(one.key, one.value, one.headers) for one in odradek_broker.messages("long")] == written
+    odradek_broker.produce("orders", records)
+    assert [(one.key, one.value, one.headers) for one in odradek_broker.messages("orders")] == written
 
 
 def test_the_tests_above_have_called_every_route(odradek_broker):
