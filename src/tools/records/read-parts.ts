@@ -27,8 +27,9 @@ export class GuessedPart implements ReadPart {
     this.#parsed = parsed
   }
 
-  static parse(part: ReadPart): unknown {
-    if (!(#parsed in part) || part.#parsed === undefined) return JSON.parse(part.json)
+  /** A reader takes the result even if it has no use for it, since a message keeps its parts. */
+  static takeParsed(part: ReadPart): unknown {
+    if (!(#parsed in part)) return undefined
     const parsed = part.#parsed
     part.#parsed = undefined
     return parsed
@@ -61,8 +62,9 @@ export function withLargeDoubles(json: Json): Json {
 /** Returns the data for a test in Node. */
 export function dataOf(part: ReadPart): unknown {
   if (part.by === 'bytes') return Buffer.from(JSON.parse(part.json), 'base64')
+  const parsed = GuessedPart.takeParsed(part)
   const exact = LONG_NUMBER.test(part.json) ? exactJsonOf(part) : undefined
-  return exact === undefined ? GuessedPart.parse(part) : withNumbers(exact, forJavaScript)
+  return exact === undefined ? (parsed ?? JSON.parse(part.json)) : withNumbers(exact, forJavaScript)
 }
 
 /**
@@ -72,7 +74,7 @@ export function dataOf(part: ReadPart): unknown {
 export function jsonForHttp(part: ReadPart): string {
   if (part.by === 'format' || part.by === 'bytes') return part.json
   const exact = LONG_NUMBER.test(part.json) ? exactJsonOf(part) : undefined
-  if (exact === undefined) return JSON.stringify(GuessedPart.parse(part))
+  if (exact === undefined) return JSON.stringify(GuessedPart.takeParsed(part) ?? JSON.parse(part.json))
   return printJson(
     withNumbers(exact, (number) => {
       const data = forJavaScript(number)
