@@ -11,7 +11,7 @@ from decimal import Decimal
 from inspect import isawaitable
 from io import BytesIO
 from itertools import repeat
-from typing import Any, NoReturn
+from typing import Any, NoReturn, TypedDict
 from uuid import UUID, uuid4
 from warnings import warn
 
@@ -21,6 +21,14 @@ __tracebackhide__ = True
 
 _BYTES = (bytes, bytearray, memoryview)
 Parts = dict[str, dict[str, str]]
+
+
+class _Source(TypedDict):
+    """Has the stored bytes as Latin-1, so that `json.dumps` takes the `dataclasses.asdict` of a decoded message."""
+
+    topic: str
+    stored: dict[str, str]
+    parts: Parts
 
 
 @dataclass(frozen=True)
@@ -56,7 +64,7 @@ class DecodedMessage(Message):
     key: Any
     value: Any
     # The stored message and its decoded parts, by which a copy keeps what was not changed.
-    _record: tuple[Message, Parts] | None = field(default=None, repr=False, compare=False)
+    _record: _Source | None = field(default=None, repr=False, compare=False)
 
     def json(self) -> Any:
         """Returns the value, which is decoded already."""
@@ -67,13 +75,16 @@ NewRecord = str | bytes | Mapping[str, Any] | Message
 
 
 def _decoded_message(message: Message, parts: Parts) -> DecodedMessage:
-    data = {name: _data_of(getattr(message, name), parts.get(name)) for name in ("key", "value")}
-    return DecodedMessage(**{**vars(message), **data}, _record=(message, parts))
+    fields, stored = vars(message).copy(), {}
+    for name in ("key", "value"):
+        if (data := fields[name]) is not None:
+            fields[name], stored[name] = _data_of(data, parts.get(name)), data.decode("latin-1")
+    return DecodedMessage(**fields, _record={"topic": message.topic, "stored": stored, "parts": parts})
 
 
-def _data_of(stored: bytes | None, part: dict[str, str] | None) -> Any:
-    if stored is None or part is None:
-        return None if stored is None else stored.decode(errors="surrogateescape")
+def _data_of(stored: bytes, part: dict[str, str] | None) -> Any:
+    if part is None:
+        return stored.decode(errors="surrogateescape")
     return stored if part["by"] == "bytes" else json.loads(part["json"], parse_float=_fraction)
 
 
@@ -90,7 +101,7 @@ def warn_of_notes(messages: list[DecodedMessage]) -> None:
     """Warns once of each thing that the broker has noted about a decoded key or value."""
     notes: dict[str, str] = {}
     for message in messages:
-        for name, part in message._record[1].items() if message._record else ():
+        for name, part in message._record["parts"].items() if message._record else ():
             if "note" in part:
                 place = f"the {name} at offset {message.offset} of {message.topic}-{message.partition}"
                 notes.setdefault(part["note"], place)
@@ -148,14 +159,13 @@ def _copy_json(message: Message) -> dict[str, Any]:
     )
     if not isinstance(message, DecodedMessage) or message._record is None:
         return fields
-    source, parts = message._record
-    for name in ("key", "value"):
-        if (stored := getattr(source, name)) is None:
-            continue
+    source, parts = message._record, message._record["parts"]
+    for name, text in source["stored"].items():
+        stored = text.encode("latin-1")
         if _set_part({}, name, getattr(message, name)) == _set_part({}, name, _data_of(stored, parts.get(name))):
             _set_part(fields, name, stored)
         elif name in parts and fields.get(f"{name}Encoding") == "json":
-            original = {"topic": source.topic, "base64": b64encode(stored).decode(), "isChanged": True}
+            original = {"topic": source["topic"], "base64": b64encode(stored).decode(), "isChanged": True}
             fields[f"{name}Original"] = original
     return fields
 

@@ -1,6 +1,7 @@
 """Tests the installed wheel. The tests of a fixture depend on their order: each leaves a mess for the next."""
 
 import asyncio
+import dataclasses
 import itertools
 import json
 import multiprocessing
@@ -266,6 +267,15 @@ def test_latest_reads_a_table(odradek_broker):
 
     [found] = odradek_broker.wait_for_messages("orders", where=is_three, decode=True, latest=True)
     assert (found.key, found.value) == ("lamp", 3)
+
+
+def test_a_decoded_message_can_be_saved_as_json(odradek_broker):
+    odradek_broker.produce("orders", [{"key": b"\xff", "value": '{"price": 1.50}'}])
+    [message] = odradek_broker.messages("orders", decode=True)
+    saved = json.loads(json.dumps(dataclasses.asdict(message)))
+    assert saved["value"] == {"price": 1.5}
+    odradek_broker.produce("orders", [odradek.DecodedMessage(**saved)])
+    assert [(one.key, one.value) for one in odradek_broker.messages("orders")] == [(b"\xff", b'{"price": 1.50}')] * 2
 
 
 def test_different_bytes_are_never_equal(odradek_broker):
