@@ -15,14 +15,7 @@ import type { ChaosTimeline } from '../chaos-timeline.ts'
 import type { BrokerControls, EventSelection, ProducedRecord, RunningNode, TestControls } from '../controls.ts'
 import { memberOf } from '../members.ts'
 import type { LoggedRecord } from '../messages.ts'
-import {
-  columnsJsonOf,
-  decodedJsonOf,
-  httpPartsJsonOf,
-  partsJsonOf,
-  recordJsonOf,
-  textJsonOf,
-} from '../remote/message-json.ts'
+import { columnsJsonOf, decodedJsonOf, partsJsonOf, recordJsonOf, textJsonOf } from '../remote/message-json.ts'
 import type { TopicSettings } from '../typed-topic.ts'
 import type { MessagePages, PagedReads, PageOptions, ReadPage } from '../waits/message-waits.ts'
 import { CHAOS_ROUTES, type HttpChaos } from './chaos-routes.ts'
@@ -124,7 +117,6 @@ const MESSAGE_FORMATS: Readonly<Record<string, MessageFormat>> = {
   records: [undefined, each(recordJsonOf)],
   columns: [undefined, inColumns],
   decoded: ['schemas-or-json', each(decodedJsonOf)],
-  parts: ['schemas-or-json', each(httpPartsJsonOf)],
   'decoded-columns': ['schemas-or-json', inColumns],
   'decoded-parts': ['schemas', each(partsJsonOf)],
   'typed-parts': ['typed', each(partsJsonOf)],

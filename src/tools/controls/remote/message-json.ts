@@ -37,9 +37,6 @@ export const partsJsonOf = (logged: LoggedRecord, parts: ReadParts) => ({ ...rec
 const forHttp = (part: ReadPart | undefined) => part && { ...part, json: jsonForHttp(part) }
 const httpPartsOf = ({ key, value }: ReadParts): ReadParts => ({ key: forHttp(key), value: forHttp(value) })
 
-/** The same for the packages of other languages, with the JSON of `decodedJsonOf`. */
-export const httpPartsJsonOf = (logged: LoggedRecord, parts: ReadParts) => partsJsonOf(logged, httpPartsOf(parts))
-
 /** One object for many records, since an object for each takes Python several times as long. See the schema `Columns`. */
 export function columnsJsonOf(records: readonly LoggedRecord[], parts: readonly ReadParts[] | undefined): object {
   const pieces: Buffer[] = []
