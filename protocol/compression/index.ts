@@ -89,7 +89,8 @@ export function decompressInPieces(
   data: Buffer,
   { magic = 2, strict = false }: DecodingOptions = {},
 ): IterableIterator<Buffer> {
-  return piecesOf(codec, data, { magic, strict }, COPYING_DECODER)
+  if (codec === Codec.LZ4 || codec === Codec.SNAPPY) return copiedBlocks(codec, data, { magic, strict })
+  return piecesOf(codec, data, { magic, strict }, undefined)
 }
 
 let scratch: Scratch | undefined
@@ -100,12 +101,29 @@ function emptyScratch(): Scratch {
   return scratch
 }
 
-/** Copies each block out of the shared buffer, since other batches may be decoded while the caller reads it. */
-const COPYING_DECODER: BlockDecoder = {
-  decode(codec, block, maxBytes) {
-    const decoded = emptyScratch().decode(codec, block, maxBytes)
-    return decoded && Buffer.from(decoded)
-  },
+/** Enough for a batch of the default max.message.bytes. */
+const MAX_KEPT_COPY_BYTES = 1024 * 1024
+let idleCopy: Buffer | undefined
+
+/**
+ * Copies each block out of the shared buffer, since other batches may be decoded while the caller reads it. The copy is
+ * reused: new buffers would start a full garbage collection every few megabytes.
+ */
+function* copiedBlocks(codec: Codec, data: Buffer, decoding: Decoding): Generator<Buffer, void, void> {
+  let copy = idleCopy
+  idleCopy = undefined
+  const decode: BlockDecoder['decode'] = (name, block, maxBytes) => {
+    const decoded = emptyScratch().decode(name, block, maxBytes)
+    if (decoded === undefined) return undefined
+    if (copy === undefined || copy.length < decoded.length) copy = Buffer.allocUnsafeSlow(decoded.length)
+    copy.set(decoded)
+    return copy.subarray(0, decoded.length)
+  }
+  try {
+    yield* piecesOf(codec, data, decoding, { decode })
+  } finally {
+    if (copy !== undefined && copy.length <= MAX_KEPT_COPY_BYTES) idleCopy = copy
+  }
 }
 
 function piecesOf(
@@ -126,7 +144,7 @@ function piecesOf(
       return lz4Blocks(data, decoding, decoder)
     case Codec.ZSTD:
       checkZstdMagic(magic)
-      return zstdPieces(data, strict)
+      return zstdPieces(data, strict, decoder)
     default:
       throw unknownCodec(codec)
   }

@@ -19,7 +19,7 @@ const BLOCK_AT = SCRATCH_BYTES + SLACK_BYTES
 type Decoders = Record<'lz4' | 'snappy', (start: number, end: number, outStart: number, outEnd: number) => number>
 
 /** Decodes a block, or returns undefined to leave that to the codec's npm package. */
-export type BlockDecoder = Pick<Scratch, 'decode'>
+export type BlockDecoder = Pick<Scratch, 'decode'> & Partial<Pick<Scratch, 'space'>>
 
 /** A buffer that collects the decompressed records of a batch, and is reused for the next batch. */
 export class Scratch {
@@ -51,9 +51,14 @@ export class Scratch {
     this.#used = 0
   }
 
+  /** Returns the next free bytes, for a codec to decode into, or undefined if fewer are left. */
+  space(bytes: number): Buffer | undefined {
+    return this.#used + bytes > SCRATCH_BYTES ? undefined : this.#memory.subarray(this.#used, this.#used + bytes)
+  }
+
   /**
-   * Appends decompressed bytes to the scratch buffer, or returns false if they do not fit. The output of `decode` is
-   * already in the right place, so it is not copied.
+   * Appends decompressed bytes to the scratch buffer, or returns false if they do not fit. The output of `decode`, and
+   * a piece in `space`, are already in the right place, so they are not copied.
    */
   add(piece: Buffer): boolean {
     if (this.#used + piece.length > SCRATCH_BYTES) return false

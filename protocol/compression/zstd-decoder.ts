@@ -1,5 +1,6 @@
 import { reasonOf, undecodable } from './failures.ts'
 import { failedToLoad, readPackageFile, resolvePackage } from './packages.ts'
+import type { BlockDecoder } from './scratch.ts'
 import { compileWasm, instantiateWasm } from './webassembly.ts'
 import { INPUT_BYTES, KEEP_MEMORY_BYTES, outputBytesAt, PIECE_BYTES } from './zstd-frame.ts'
 import { canDecodeNatively, nativePieces } from './zstd-native.ts'
@@ -129,8 +130,8 @@ class Decoder {
 }
 
 /** Decompresses one or more concatenated zstd frames. Each yielded buffer overwrites the previous buffer. */
-export function* zstdPieces(data: Buffer, strict: boolean): Generator<Buffer, void, void> {
-  let skipped = canDecodeNatively(data) ? yield* nativePieces(data, strict) : 0
+export function* zstdPieces(data: Buffer, strict: boolean, decoder?: BlockDecoder): Generator<Buffer, void, void> {
+  let skipped = canDecodeNatively(data) ? yield* nativePieces(data, strict, decoder) : 0
   if (skipped === undefined) return
   // Node's native decoder could not be used or has failed, which can happen even with valid data. Decode from the
   // beginning with the WebAssembly decoder, and skip any bytes that were already yielded.

@@ -1,5 +1,6 @@
 // This file decompresses a single zstd frame with the native libzstd in `node:zlib` (ADR 22).
 import * as zlib from 'node:zlib'
+import type { BlockDecoder } from './scratch.ts'
 import { type ZlibStream, zlibStream } from './zlib-stream.ts'
 import { INPUT_BYTES, isOneFrame, KEEP_MEMORY_BYTES, outputBytesAt, PIECE_BYTES } from './zstd-frame.ts'
 
@@ -37,12 +38,16 @@ function decodesSample(): boolean {
 }
 
 /**
- * Decompresses one frame piece by piece. Each yielded piece overwrites the previous one.
+ * Decompresses one frame piece by piece. Each yielded piece overwrites the previous one, unless `decoder` has space for it.
  * @returns undefined on success, or the number of bytes yielded before libzstd reported an error
  */
-export function* nativePieces(frame: Buffer, strict: boolean): Generator<Buffer, number | undefined, void> {
+export function* nativePieces(
+  frame: Buffer,
+  strict: boolean,
+  decoder?: BlockDecoder,
+): Generator<Buffer, number | undefined, void> {
   const stream = idleStream ?? zlibStream(zlib.createZstdDecompress())
-  const output = idleOutput ?? Buffer.allocUnsafeSlow(PIECE_BYTES)
+  let own = idleOutput
   idleStream = undefined
   idleOutput = undefined
   let [read, yielded] = [0, 0]
@@ -50,6 +55,8 @@ export function* nativePieces(frame: Buffer, strict: boolean): Generator<Buffer,
     // No final flush is needed after this loop: libzstd does not consume a frame's last byte until it has returned all
     // of the output.
     for (let room = strict ? outputBytesAt(frame, 0) : PIECE_BYTES; read < frame.length; room = PIECE_BYTES) {
+      let output = decoder?.space?.(room)
+      output ??= own ??= Buffer.allocUnsafeSlow(PIECE_BYTES)
       stream._handle.writeSync(CONTINUE, frame, read, frame.length - read, output, 0, room)
       const [bytes, readNow] = [room - stream._writeState[0]!, frame.length - stream._writeState[1]!]
       if (stream.destroyed || (bytes === 0 && readNow === read)) return yielded
@@ -59,7 +66,7 @@ export function* nativePieces(frame: Buffer, strict: boolean): Generator<Buffer,
     }
     return undefined
   } finally {
-    idleOutput = output
+    idleOutput = own
     // Keep the stream for reuse only if the stream has read the whole frame and the output was small. After a large
     // output, the stream may still hold an internal buffer as large as that output.
     if (read === frame.length && yielded <= KEEP_MEMORY_BYTES) idleStream = stream

@@ -126,10 +126,19 @@ t.test('the scratch buffer for decompression holds 8 MiB of output, and not one 
   }
 })
 
+t.test('zstd frames are decoded whole into the shared buffer, up to its end', async (t) => {
+  const orders = Buffer.from(Array.from({ length: 9000 }, (_, n) => `{"order":${n ** 2 % 977}}`).join())
+  for (const bytes of [1, 900_000, 3 * MIB, 8 * MIB, 8 * MIB + 1]) {
+    const plain = Buffer.alloc(bytes, orders)
+    const decoded = decompressToScratch(Codec.ZSTD, compress(Codec.ZSTD, plain))
+    t.equal(decoded?.equals(plain), bytes > 8 * MIB ? undefined : true, `${bytes} bytes`)
+  }
+})
+
 t.test('decompressToScratch also decodes snappy and lz4 in a runtime that has no WebAssembly', async (t) => {
   const code = `
-    delete globalThis.WebAssembly
     const { compress, decompressToScratch } = await import('${new URL('../../../protocol/compression/index.ts', import.meta.url)}')
+    delete globalThis.WebAssembly
     console.log([${CODECS}].map((codec) => decompressToScratch(codec, compress(codec, Buffer.alloc(40, 'ab')))).join())`
   const output = execFileSync(process.execPath, ['--input-type=module', '-e', code], { encoding: 'utf8' })
   t.equal(output.trim(), ['ab'.repeat(20), 'ab'.repeat(20)].join())
