@@ -413,6 +413,7 @@ export class BrokerPart {
     const { largeAppends } = replicas
     const disconnect = async (): Promise<void> => {
       await largeAppends.beforeDisconnect()
+      if (replicas.writer.needsDrain) await replicas.writer.drain()
       await server.close()
       if (largeAppends.needsDrain) await largeAppends.drain()
       this.#close()

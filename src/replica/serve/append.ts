@@ -279,7 +279,7 @@ export class ProduceOperation implements WriteWaiter {
     if (info.lastOffset >= partition.ackableEnd) {
       this.#unwritten += 1
       partition.whenWritten(this)
-      this.#manager.writer.add(partition)
+      this.#manager.writer.add(partition, info.sizeBytes)
     }
     this.#pace(partition, info.sizeBytes)
     return result
