@@ -69,7 +69,7 @@ export const SHAPES = {
       platform: PLATFORMS[id % 3],
       url: `https://shop.example/products/${id % 5000}?colour=green`,
       referrer: id % 2 === 0 ? null : 'https://search.example/',
-      user_agent: 'Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0',
+      user_agent: 'Mozilla/5.0 (Android 16; Mobile; rv:140.0) Gecko/20100101 Firefox/140.0',
       is_bot: id % 50 === 0,
       campaign: { source: 'newsletter', name: `spring-${id % 7}` },
     }),
