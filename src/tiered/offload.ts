@@ -40,7 +40,8 @@ export class Offload {
     const partition = this.#partition
     const { log } = partition
     const mark = takeMark()
-    const isUnchanged = () => log.isTiered && !log.isClosed && !partition.log.wasCutSince(mark) && !scheduler.isStopped
+    const mayOffload = () => log.isTiered && !log.isClosed && !log.tiering.lacksFirstSnapshot
+    const isUnchanged = () => mayOffload() && !partition.log.wasCutSince(mark) && !scheduler.isStopped
     await log.logStartSaved
     if (!isUnchanged()) return false
     const wantedEnd = removableEnd(metadata.known(log), log, log.tiering.planOffload(SEGMENTS_AT_A_TIME))

@@ -9,6 +9,7 @@ import { REMOTE_METADATA_TOPIC } from '../metadata/topic-names.ts'
 import type { Partition } from '../replica/partition.ts'
 import type { TieringContext } from './context.ts'
 import { isFailure } from './failures.ts'
+import { restoreFirstSnapshot } from './first-snapshot.ts'
 import { inQueue, Job } from './job.ts'
 import { Copier } from './lead/copier.ts'
 import { deleteLateObjects, deleteSegments, deleteSetAside } from './lead/deletion.ts'
@@ -78,7 +79,7 @@ export class TieredReplica {
   readonly #copier: Copier
   readonly #offloader: Offload
   /** Separate jobs, so that retention goes on while the store hangs. */
-  readonly #jobs: Readonly<Record<'expire' | 'check' | 'copy' | 'offload' | 'delete' | 'follow', Job>>
+  readonly #jobs: Readonly<Record<'expire' | 'check' | 'copy' | 'offload' | 'delete' | 'follow' | 'snapshot', Job>>
   readonly #dueSinceMs = new WeakMap<object, number>()
   #rounds = 0
   #notedStart = 0
@@ -99,6 +100,9 @@ export class TieredReplica {
       copy: job('cannot upload a segment; it stays on the local disk'),
       offload: job('cannot read an uploaded segment, so it stays on the local disk; all brokers need the same store'),
       follow: job('cannot learn which records the owner of tiered storage has deleted'),
+      snapshot: job(
+        'cannot restore a lost producer snapshot from tiered storage; read_committed consumers and uploads wait',
+      ),
       delete: job('cannot delete segments from tiered storage'),
     }
   }
@@ -110,6 +114,9 @@ export class TieredReplica {
     if (!isDue(jobs.expire)) return
     await jobs.expire.run(() => this.#expire())
     if (jobs.expire.problem !== undefined) return
+    const { log } = this.#partition
+    if (log.isClosed || !log.tiering.lacksFirstSnapshot) jobs.snapshot.succeeded()
+    else if (isDue(jobs.snapshot)) await jobs.snapshot.run(() => restoreFirstSnapshot(this.#context, log))
     if (isRehearsal(this.#context.cluster.image())) return this.#rehearse()
     const offloading = () => (isDue(jobs.offload) ? jobs.offload.run(() => this.#offload()) : undefined)
     if (!this.#partition.isLeader) return offloading()
@@ -203,7 +210,7 @@ export class TieredReplica {
   }
 
   get cannotOffload(): boolean {
-    return (this.#jobs.expire.problem ?? this.#jobs.offload.problem) !== undefined
+    return (this.#jobs.expire.problem ?? this.#jobs.snapshot.problem ?? this.#jobs.offload.problem) !== undefined
   }
 
   /** Uploads go on without the earlier metadata, so nothing else would notice its loss before a reader comes. */
@@ -323,6 +330,7 @@ export class TieredReplica {
       lastError:
         this.#jobs.expire.problem ??
         (this.#partition.awaitsStore ? this.#jobs.check.problem : undefined) ??
+        this.#jobs.snapshot.problem ??
         this.#jobs.copy.problem ??
         this.#jobs.offload.problem ??
         this.#unlisted,

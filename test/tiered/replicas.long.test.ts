@@ -1,6 +1,8 @@
 import t from 'tap'
 import { ELECTION_TYPE } from '../../protocol/api/43-elect-leaders.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { segmentFile } from '../../src/log/file-names.ts'
 import { REMOTE_METADATA_TOPIC } from '../../src/metadata/topic-names.ts'
 import { batchOf } from '../api/harness.ts'
 import { numbered, type TieredTopic, tiered } from './harness.ts'
@@ -142,6 +144,67 @@ t.test('such a leader also waits if a transaction was open at damage, until the 
   await cluster.until(() => !cluster.replica(2).awaitsStore, 'the leader serves')
   await topic.rounds()
   t.has(await topic.poll(0), { abortedTransactions: [{ producerId: 7, firstOffset: 1 }] })
+})
+
+/** Removes these files of the first local segment while the node is down. */
+const loseAtLocalStart = (topic: TieredTopic, suffixes: readonly string[]): Promise<void> => {
+  const { dir, localLogStartOffset } = topic.log
+  return topic.restart('stop', () => {
+    for (const suffix of suffixes) topic.cluster.node(1).disk.remove(segmentFile(dir, localLogStartOffset, suffix))
+  })
+}
+
+for (const isCommit of [false, true])
+  t.test(
+    `a transaction across the local start stays ${isCommit ? 'committed' : 'aborted'} without snapshot and indexes`,
+    async (t) => {
+      const topic = await simulated(t)
+      const expected = { errorCode: 0, abortedTransactions: isCommit ? [] : [{ producerId: 7, firstOffset: 1 }] }
+      await topic.write(numbered(0, 1))
+      await beginTransaction(topic, 'first')
+      await topic.write(numbered(2, 3))
+      await endTransaction(topic, isCommit)
+      await topic.offloaded()
+      t.equal(topic.log.localLogStartOffset, 3)
+      topic.bucket.faults = (_, key) => (key.endsWith('.snapshot') ? { failure: 'unavailable' } : undefined)
+      await loseAtLocalStart(topic, ['.snapshot', '.index', '.txnindex'])
+      await topic.write(numbered(4, 9))
+      await topic.rounds(10)
+      t.equal((await topic.poll(0)).errorCode, ErrorCode.KAFKA_STORAGE_ERROR, 'while the store does not answer')
+      t.same(await topic.read(4), numbered(4, 9))
+      topic.bucket.faults = () => undefined
+      await topic.offloaded()
+      t.has(await topic.poll(0), expected)
+    },
+  )
+
+t.test('so does one whose replica has other segments than the store', async (t) => {
+  const topic = await simulated(t, { brokers: 3, replicas: [2, 1], topic: { 'local.retention.bytes': '-2' } })
+  const { cluster } = topic
+  const lead = (id: number) => topic.reassign([id])
+  await topic.reassign([1, 2])
+  await cluster.stop(2)
+  await cluster.waitForController()
+  await cluster.until(() => topic.leader === 1, 'broker 1 leads')
+  await topic.write(numbered(0, 1))
+  await beginTransaction(topic, 'first')
+  await cluster.boot(2)
+  await cluster.allInSync()
+  cluster.replica(2).log.roll()
+  await topic.write(numbered(2, 3))
+  await endTransaction(topic, false)
+  await topic.rounds(10)
+  await lead(2)
+  const { log } = topic
+  log.tiering.offloadBelow(2)
+  t.equal(log.localLogStartOffset, 2)
+  await cluster.stop(2)
+  for (const path of cluster.node(2).disk.paths())
+    if (/\/t-0\/.*(snapshot|index)$/.test(path)) cluster.node(2).disk.remove(path)
+  await cluster.boot(2)
+  await cluster.allInSync()
+  await topic.rounds(10)
+  t.has(await topic.poll(0), { errorCode: 0, abortedTransactions: [{ producerId: 7, firstOffset: 1 }] })
 })
 
 t.test('the objects of a topic are removed although its only replica is down at the deletion', async (t) => {

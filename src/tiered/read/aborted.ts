@@ -2,6 +2,7 @@ import type { Log } from '../../log/log.ts'
 import type { AbortedTransaction } from '../../log/operations/read/log-read.ts'
 import { type AbortedTxn, abortsFrom } from '../../log/segment/indexes/txn-index.ts'
 import { unreadable } from '../../log/state/damage/log-damage.ts'
+import { unavailable } from '../failures.ts'
 import { pieceAt } from '../metadata/lineage.ts'
 import type { MetadataTopic } from '../metadata/metadata-topic.ts'
 import type { CachedStore } from './cached-store.ts'
@@ -41,6 +42,7 @@ export async function abortedIn(
     } else if (clean.to === offset) clean.to = end
     offset = end
   }
+  if (log.tiering.lacksFirstSnapshot) throw unavailable(`the producer state at offset ${offset} is not known`)
   for (const segment of log.segments) {
     const { isRecovered, damage } = segment
     // An index that was rebuilt around damage may lack an abort.

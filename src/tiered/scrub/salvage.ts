@@ -135,7 +135,7 @@ async function nextHeader(context: TieringContext, segment: RemoteSegment, after
   return segment.sizeBytes
 }
 
-const entryOf = (batch: BatchView): ProducerEntry => ({
+export const entryOf = (batch: BatchView): ProducerEntry => ({
   producerId: batch.producerId,
   epoch: batch.producerEpoch,
   ...producerBatchOf(batch),

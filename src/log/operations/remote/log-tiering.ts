@@ -105,7 +105,17 @@ export class LogTiering {
 
   /** Returns the producer state at the base offset of a segment, or undefined if it cannot be derived now. */
   async producerSnapshot(offset: number): Promise<Buffer | undefined> {
-    return intactSnapshot(this.#log, offset) ?? rebuildSnapshot(this.#log, offset)
+    const snapshot = intactSnapshot(this.#log, offset) ?? (await rebuildSnapshot(this.#log, offset))
+    return this.lacksFirstSnapshot ? undefined : snapshot
+  }
+
+  /** While this is true, indexes and later snapshots may lack transactions that begin in the store. */
+  get lacksFirstSnapshot(): boolean {
+    const { segments, logStartOffset, producers } = this.#log
+    const { baseOffset, sizeBytes } = segments.first
+    // A first segment that is lost counts as damage, until it is dropped.
+    if (baseOffset <= logStartOffset || (sizeBytes === 0 && segments.count > 1)) return false
+    return producers.snapshots.latest(baseOffset) !== baseOffset
   }
 }
 

@@ -18,6 +18,7 @@ import type { LogReader } from '../read/log-reader.ts'
 import type { ScrubPace } from '../scrub/pace.ts'
 import { type Flaw, SegmentScrub } from '../scrub/segment-scrub.ts'
 import type { Retention } from '../truncate/retention.ts'
+import { restoreFirstSnapshot } from './first-snapshot.ts'
 import { hasRoomToRepair } from './room.ts'
 import { type RepairParts, SegmentRepair } from './segment-repair.ts'
 
@@ -147,6 +148,10 @@ export class Repair {
     })
   }
 
+  restoreFirstSnapshot(offset: number, bytes: Buffer): Promise<void> {
+    return this.#inSlot((job) => restoreFirstSnapshot(this.#parts, job, offset, bytes))
+  }
+
   async #inSlot<T>(work: (job: Job) => Promise<T>): Promise<T> {
     const { log } = this.#parts
     // The caller may be in the middle of a read, and a repair may begin with a roll.
@@ -222,12 +227,11 @@ export class Repair {
     log.ensureOnline()
     // The damaged segments come last: until then the log is not compacted, and a restart begins the repair again.
     const segments = [...copied().filter(({ baseOffset }) => baseOffset < end), ...damaged]
-    log.damage.isHalfCopied ||= (reference?.end ?? 0) > 0 && segments.length > 1
-    log.damageChanged()
+    const isCopyInParts = (reference?.end ?? 0) > 0 && segments.length > 1
     for (const first of segments) {
       const confirm = first === segments.at(-1) ? reference?.confirm : undefined
       for (let segment: Segment | undefined = first; segment !== undefined;)
-        segment = await new SegmentRepair(this.#parts, segment, source, job).run(confirm)
+        segment = await new SegmentRepair(this.#parts, segment, source, job).run(confirm, isCopyInParts)
     }
     await flusher.flushNames()
     if (reference) log.damage.isHalfCopied = false

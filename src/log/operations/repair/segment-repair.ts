@@ -37,7 +37,7 @@ export interface RepairParts {
 
 /** Each round replays what was appended during the last one. */
 const MAX_CATCH_UP_ROUNDS = 8
-const COPY_BYTES = 1024 * 1024
+export const COPY_BYTES = 1024 * 1024
 
 /**
  * Writes a closed segment anew from its intact batches and from copies. The new file is verified and synced before it
@@ -77,15 +77,12 @@ export class SegmentRepair {
   }
 
   /** Returns a new, empty segment for the rest of a hole that is too large for one segment. */
-  run(beforeLastSwap?: () => Promise<void>): Promise<Segment | undefined> {
-    const producers = scratchProducers(this.#log, this.#log.producers)
-    return this.#replace(producers, beforeLastSwap).finally(() => producers.release())
-  }
-
-  async #replace(producers: ProducerState, beforeLastSwap?: () => Promise<void>): Promise<Segment | undefined> {
+  async run(beforeLastSwap?: () => Promise<void>, isCopyInParts = false): Promise<Segment | undefined> {
     this.#ensureUnchanged()
     const log = this.#log
     const end = log.segments.next(this.#old)!.baseOffset
+    const producers = scratchProducers(log, log.producers)
+    using _ = { [Symbol.dispose]: () => producers.release() }
     let isWhole: boolean
     try {
       isWhole = await this.#copy(end)
@@ -105,6 +102,7 @@ export class SegmentRepair {
       throw error
     }
     return log.guard(() => {
+      if (isCopyInParts) log.damage.noteHalfCopied()
       this.#parts.truncator.replace(this.#job, [this.#old], this.#target)
       if (this.#hasReferenceGaps) this.#setAsideOld(end)
       if (isWhole) this.#completeProducers(producers)
@@ -263,12 +261,12 @@ export class SegmentRepair {
   /** Writes the aborts of later segments, and replays so far that `completeProducers` has little left to read. */
   *#catchUp(aborts: Map<Segment, AbortedTxn[]>, replayed: ProducerState): DiskWork {
     const { log, roller } = this.#parts
-    yield* this.#writeAborts(aborts)
+    yield* writeAborts(this.#parts, aborts)
     for (let round = 0; round < MAX_CATCH_UP_ROUNDS && this.#completes(replayed); round++) {
       if (log.segments.active.sizeBytes > COPY_BYTES) log.guard(() => roller.roll(log.logEndOffset))
       const { baseOffset } = log.segments.active
       if (replayed.endOffset >= baseOffset) return
-      yield* this.#writeAborts(yield* reads(log.environment.files, replayTo(log, replayed, baseOffset)))
+      yield* writeAborts(this.#parts, yield* reads(log.environment.files, replayTo(log, replayed, baseOffset)))
     }
   }
 
@@ -279,21 +277,8 @@ export class SegmentRepair {
     replayed.takeSnapshot()
     log.writeQueued()
     producers.loadSnapshot(log.logStartOffset, replayed.endOffset)
-    runAtOnce(this.#writeAborts(runFilesSync(log.environment.files, replayTo(log, producers, log.logEndOffset))))
+    runAtOnce(writeAborts(this.#parts, runFilesSync(log.environment.files, replayTo(log, producers, log.logEndOffset))))
     producers.onHighWatermark(log.highWatermark)
-  }
-
-  *#writeAborts(aborts: Map<Segment, AbortedTxn[]>): DiskWork {
-    const { log, flusher } = this.#parts
-    for (const [segment, aborted] of aborts) {
-      log.guard(() => {
-        segment.txnIndex.clear()
-        for (const transaction of aborted) segment.txnIndex.append(transaction)
-        segment.txnIndex.persist()
-      })
-      if (segment !== log.segments.active) flusher.ended(segment)
-      yield
-    }
   }
 
   #addSegmentForRest(end: number, producers: ProducerState): Segment {
@@ -322,5 +307,17 @@ export class SegmentRepair {
     const { environment, dir } = this.#log
     const bytes = { file: this.#old.path, baseOffset: start, copy: { from, to } }
     yield* environment.setAside.keepInSteps(dir, { start, end, reason: disowned ? 'diverged' : 'damaged' }, [bytes])
+  }
+}
+
+export function* writeAborts({ log, flusher }: RepairParts, aborts: Map<Segment, AbortedTxn[]>): DiskWork {
+  for (const [segment, aborted] of aborts) {
+    log.guard(() => {
+      segment.txnIndex.clear()
+      for (const transaction of aborted) segment.txnIndex.append(transaction)
+      segment.txnIndex.persist()
+    })
+    if (segment !== log.segments.active) flusher.ended(segment)
+    yield
   }
 }

@@ -188,6 +188,11 @@ export class LogDamage {
     this.#logger.error(message, { ...fields, reason }, 'damage')
   }
 
+  noteHalfCopied(): void {
+    this.isHalfCopied = true
+    this.save()
+  }
+
   /** Writes the checkpoint file, or removes it if no damage is left. With a doubtful range it proves nothing. */
   save(): void {
     this.isHalfCopied &&= this.#ranges.length > 0

@@ -215,7 +215,8 @@ class Loader {
     if (isReplayed && this.#producers.endOffset === endOffset) return
     // A clean shutdown leaves a producer snapshot. If there is none, assume, as Apache Kafka does, that the log was
     // written by an old Kafka version that had no producer state. A stop does not sync the snapshot of a tiny log.
-    const isWorthReading = this.#segments.isTiny && this.#segments.active.sizeBytes > 0
+    const { isTiny, active, first } = this.#segments
+    const isWorthReading = (isTiny && active.sizeBytes > 0) || logStartOffset < first.baseOffset
     if (facts.clean && suspects.size === 0 && this.#snapshots.offsets.length === 0 && !isWorthReading) {
       this.#assumeNoProducers()
       return

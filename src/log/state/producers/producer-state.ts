@@ -77,6 +77,8 @@ export class ProducerState {
   isPartial = false
   /** The offset of the loaded snapshot if it had no list of earlier batches, and otherwise 0. */
   unlistedTo = 0
+  /** The local start of a tiered log that has no snapshot there. An empty one must not take the place of the lost one. */
+  #unknownAt = 0
   #memory: ProducerMemory | undefined
   #sliced: SlicedSnapshot | undefined
   readonly #undo: ProducerUndo
@@ -406,13 +408,13 @@ export class ProducerState {
     this.#unreplicated.clear()
     this.#untrackedMarkersEnd = 0
     this.isPartial = false
-    this.unlistedTo = 0
+    this.unlistedTo = this.#unknownAt = 0
     this.#endOffset = endOffset
   }
 
   /** Writes a producer snapshot file if the log has grown since the previous snapshot. */
   takeSnapshot(): void {
-    if (this.#endOffset > (this.snapshots.latest() ?? 0)) this.writeSnapshot()
+    if (this.#endOffset > (this.snapshots.latest() ?? this.#unknownAt)) this.writeSnapshot()
   }
 
   /** Writes a snapshot even if there is a newer one. */
@@ -457,10 +459,12 @@ export class ProducerState {
       const offset = this.snapshots.latest(endOffset)
       if (offset === undefined) {
         this.clear(logStartOffset)
+        const firstBase = this.#segments.all[0]?.baseOffset ?? 0
+        if (logStartOffset < firstBase) this.#unknownAt = firstBase
         return logStartOffset
       }
       try {
-        this.#restore(offset)
+        this.restore(offset, this.snapshots.read(offset))
         return offset
       } catch (error) {
         if (!(error instanceof DecodeError)) throw error
@@ -479,8 +483,7 @@ export class ProducerState {
     return (offset) => ages.getOrInsertComputed(this.#segments.holding(offset) ?? this.#segments.first, ageOf)
   }
 
-  #restore(offset: number): void {
-    const bytes = this.snapshots.read(offset)
+  restore(offset: number, bytes: Buffer): void {
     const entries = decodeProducerSnapshot(bytes)
     const earlier = this.snapshots.earlierBatches.read(offset, bytes, this.#logger)
     this.clear(offset)
