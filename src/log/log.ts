@@ -598,12 +598,9 @@ export class Log {
     return true
   }
 
-  /**
-   * Returns whether another replica's log start may be the one that this log has lost with its checkpoint. Without such a
-   * loss, a later start elsewhere may as well mean that files are missing there.
-   */
-  mayHaveStartedAt(offset: number): boolean {
-    return this.logStartOffset < offset && offset <= this.#state.startDoubtedTo && !this.isTiered
+  /** The latest log start that this log may have lost with its checkpoint, or 0 if that was intact. */
+  get startDoubtedTo(): number {
+    return this.#state.startDoubtedTo
   }
 
   /**

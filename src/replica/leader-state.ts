@@ -91,7 +91,12 @@ export class LeaderState {
    */
   get lowWatermark(): Offset {
     const { log, future } = this.#partition
-    let low = Math.min(log.logStartOffset, future?.logStartOffset ?? Number.POSITIVE_INFINITY)
+    return Math.min(log.logStartOffset, future?.logStartOffset ?? Number.POSITIVE_INFINITY, this.followersStart)
+  }
+
+  /** The lowest log start offset among the live followers. It is UNKNOWN_OFFSET until each of them has fetched. */
+  get followersStart(): Offset {
+    let low = Number.POSITIVE_INFINITY
     for (const remote of this.#remotes.values()) {
       if (this.#context.isAlive(remote.brokerId)) low = Math.min(low, remote.logStartOffset)
     }

@@ -238,6 +238,23 @@ t.test('a leader that has lost each note of its log start takes that of a follow
   for (const id of BROKERS) t.equal(c.replica(id).log.logStartOffset, 1)
 })
 
+for (const [how, limited] of [
+  ['stop', [2, 3]],
+  ['crash', [2]],
+] as const)
+  t.test(
+    `after a ${how}, a leader without its checkpoint keeps what only the limit of a follower's disk has removed`,
+    async (t) => {
+      const c = await filled(t)
+      for (const id of limited) c.replica(id).log.advanceLogStart(2)
+      for (const id of [3, 2, 1]) await c.stop(id)
+      c.node(1).disk.remove('/data/log-start-offset-checkpoint')
+      if (how === 'crash') for (const id of BROKERS) c.node(id).disk.remove('/data/.kafka_cleanshutdown')
+      await bootAndRead(c)
+      t.same([c.replica(1).isLeader, c.replica(1).log.logStartOffset], [true, 0])
+    },
+  )
+
 t.test('a leader that knows its log start does not take the later one of a follower', async (t) => {
   const c = await filled(t)
   for (const id of [3, 2, 1]) await c.stop(id)

@@ -1,5 +1,6 @@
 // Missing oldest segments may be the work of another program's retention. If no replica has them, the log then begins
 // after them. Those that are known to be lost are damage like any other.
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { DiskError } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Log } from '../../log/log.ts'
@@ -18,7 +19,7 @@ export function lostStartOf({ segments: [oldest], damage, config, isTiered }: Lo
 export async function firstOffsetElsewhere(
   peers: PeerReader,
   partition: Partition,
-  { start, end }: DamagedRange,
+  { start, end }: Offsets,
 ): Promise<number> {
   const others = peers.of(partition)
   if (others.length < partition.replicas.length - 1) return start
@@ -42,10 +43,29 @@ export function beginAt(log: Log, logStartOffset: number, logger: Logger): void 
   )
 }
 
-/** Gives a leader the log start of a follower. Under compaction alone, that follower has lost files instead. */
-export function takeStart({ log }: Partition, logStartOffset: number): boolean {
+/**
+ * Drops the records that retention has removed from all other replicas, none of which could otherwise be the reference
+ * of a repair (ADR 45). Returns whether there were any.
+ */
+export async function followRetention(peers: PeerReader, partition: Partition): Promise<boolean> {
+  const { log } = partition
+  if (!isDeleted(log.config)) return false
+  const start = log.logStartOffset
+  const first = await firstOffsetElsewhere(peers, partition, { start, end: log.highWatermark })
+  if (first <= start) return false
+  for (const brokerId of peers.othersOf(partition))
+    if (!(await peers.read(brokerId, partition, first - 1))?.isOutside) return false
+  return !log.isClosed && first <= log.highWatermark && log.advanceLogStart(first)
+}
+
+/**
+ * Gives a leader that may have lost its log start the lowest one of its live followers. A later start may come from the
+ * limit of one disk, or from missing files. Under compaction alone, it always comes from missing files.
+ */
+export function takeStart({ log, leaderState }: Partition, fetched: number): boolean {
+  if (log.startDoubtedTo <= log.logStartOffset || log.isTiered || !isDeleted(log.config)) return false
   try {
-    return isDeleted(log.config) && log.advanceLogStart(logStartOffset)
+    return log.advanceLogStart(Math.min(fetched, leaderState!.followersStart, log.startDoubtedTo))
   } catch (error) {
     // The log has reported the failure of its disk.
     if (error instanceof DiskError) return false

@@ -210,15 +210,21 @@ export class PeerCopies implements CopySource {
       },
       // After a value was copied, the replica may have removed it, and then its tombstone before that was copied.
       confirm: async () => {
-        for (const { offset, next, sum } of pieces.slice(0, -1))
-          if (sumOf(await read(offset, next)) !== sum)
+        for (const { offset, next, sum } of pieces.slice(0, -1)) {
+          let again = 0
+          for (let at = offset; at < next;) {
+            const piece = await read(at, next)
+            ;[again, at] = [sumOf(piece, again), piece.next]
+          }
+          if (again !== sum)
             throw new ProtocolError(ErrorCode.OPERATION_NOT_ATTEMPTED, `broker ${brokerId} has compacted its log`)
+        }
       },
     }
   }
 }
 
-const sumOf = ({ batches }: Piece): number =>
-  batches.reduce((sum, { crc, baseOffset }) => Math.imul(sum ^ crc, 0x01000193) ^ baseOffset, batches.length)
+const sumOf = ({ batches }: Piece, before = 0): number =>
+  batches.reduce((sum, { crc, baseOffset }) => Math.imul(sum ^ crc, 0x01000193) ^ baseOffset, before)
 
 const firstRecordOf = ({ batches, next }: Piece): number => batches.find((one) => !isFiller(one))?.baseOffset ?? next

@@ -19,6 +19,8 @@ export interface PeerCopy {
   readonly batches: readonly BatchView[]
   /** The next offset that the replica can read, if it has told. */
   readonly resumesAt: number
+  /** True if the offset lies outside the replica's log, and not in damage. */
+  readonly isOutside?: boolean
 }
 
 export interface PeerReaderOptions {
@@ -32,7 +34,6 @@ const READ_BYTES = 1024 * 1024
 const TIMEOUT_MS = 10_000
 const OWN_READS_AT_ONCE = 4
 const IDLE_MS = 5000
-const NO_COPY: ReadonlySet<number> = new Set([ErrorCode.CORRUPT_MESSAGE, ErrorCode.OFFSET_OUT_OF_RANGE])
 
 /** Reads from other replicas, whether they lead or follow. These reads do not count as progress of replication. */
 export class PeerReader {
@@ -64,7 +65,9 @@ export class PeerReader {
   async read(brokerId: number, partition: Partition, offset: number): Promise<PeerCopy | undefined> {
     const answers = await this.#ask(brokerId, [{ partition, fetchOffset: offset, partitionMaxBytes: READ_BYTES }])
     const answer = answers?.get(partition.key)
-    if (answer && NO_COPY.has(answer.errorCode)) return { batches: [], resumesAt: answer.logStartOffset }
+    const isOutside = answer?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE
+    if (isOutside || answer?.errorCode === ErrorCode.CORRUPT_MESSAGE)
+      return { batches: [], resumesAt: answer.logStartOffset, isOutside }
     if (answer?.errorCode !== ErrorCode.NONE) return undefined
     return { batches: answer.records ? validPrefix(answer.records, offset) : [], resumesAt: -1 }
   }

@@ -14,7 +14,8 @@ import { type DamagedRange, isAmong, isDoubtful } from '../../log/state/damage/l
 import { isCompacted } from '../../log/topic-config.ts'
 import { NO_LEADER } from '../../metadata/image.ts'
 import type { Partition } from '../partition.ts'
-import { beginAt, firstOffsetElsewhere, lostStartOf } from './lost-start.ts'
+import { lacksOnlyExpired } from './expired-gaps.ts'
+import { beginAt, firstOffsetElsewhere, followRetention, lostStartOf } from './lost-start.ts'
 import { PeerCopies } from './peer-copies.ts'
 import type { PeerReader } from './peer-reader.ts'
 import { lacksOnlyOldest, storeCopies, uploadedDamage } from './store-copies.ts'
@@ -280,7 +281,12 @@ export class Repairs {
       )
       return accepted.remove()
     }
-    const others = this.#options.peers!.othersOf(partition)
+    const peers = this.#options.peers!
+    if (await followRetention(peers, partition)) return
+    const isInDoubt = !log.damage.isHalfCopied && log.damage.ranges.every(({ mayBeCompacted }) => mayBeCompacted)
+    if (isInDoubt && (await lacksOnlyExpired(peers, partition)) && !log.isClosed) return this.#acceptGaps(log, true)
+    if (log.isClosed) return
+    const others = peers.othersOf(partition)
     log.damage.noteUnanswered([...copies.passedOver, ...replicas.filter((id) => !others.includes(id))])
     const command = acceptLossCommand(dirname(log.dir), log)
     const reason = `no replica that answers has the whole compacted log; to take the records from broker ${[...copies.passedOver].join(', ')} although deleted keys may return, run "${command}"`

@@ -103,7 +103,6 @@ class FetchOperation {
     const { replicaId, replicaEpoch = -1 } = this.#request
     const { leaderState } = partition
     assert(leaderState !== undefined, 'a follower can only fetch from the leader')
-    const hasLostStart = partition.log.mayHaveStartedAt(logStartOffset) && takeStart(partition, logStartOffset)
     const moved = leaderState.updateFollower(replicaId, {
       fetchOffset,
       logStartOffset,
@@ -111,6 +110,7 @@ class FetchOperation {
       nowMs: manager.clock.monotonicMs(),
       leaderEndOffset: partition.log.logEndOffset,
     })
+    const hasLostStart = logStartOffset > partition.log.logStartOffset && takeStart(partition, logStartOffset)
     // The ISR expansion is proposed before the high watermark is advanced, because the high watermark must wait for a
     // follower that is being added to the ISR.
     manager.isr?.maybeExpand(partition, replicaId)

@@ -447,3 +447,127 @@ t.test(
     t.same([1, 2, 3].map(stateOn), Array(3).fill('w,x,y,z,a,b'))
   },
 )
+
+/** Each follower's log starts as given. */
+async function withLaterStarts(policy: string, starts: readonly number[]) {
+  const { c, write } = await compacted()
+  c.setConfig(RESOURCE.TOPIC, 't', 'cleanup.policy', policy)
+  c.setConfig(RESOURCE.TOPIC, 't', 'internal.segment.bytes', '100')
+  for (const key of ['w', 'x', 'gone', 'y']) await write(key, Buffer.of(1))
+  await write('gone', null)
+  for (const key of 'ab') await write(key, Buffer.of(1), [1, 2, 3])
+  c.controllerResponds = false
+  for (const [at, start] of starts.entries())
+    c.node(at + 2)
+      .partition()
+      .log.advanceLogStart(start)
+  return { c, log: c.node(1).partition().log }
+}
+
+t.test(
+  'a log is repaired from replicas whose retention is ahead, and then begins where the first of them does',
+  async (t) => {
+    const { c, log } = await withLaterStarts('compact,delete', [2, 1])
+    await damage(c, 1, 3)
+    await c.run(10_000)
+    t.same([log.damage.ranges, log.damage.repaired, log.logStartOffset], [[], 1, 1])
+  },
+)
+
+t.test('it keeps its start if one replica has the whole log', async (t) => {
+  const { c, log } = await withLaterStarts('compact,delete', [1, 0])
+  await damage(c, 1, 3)
+  await c.run(10_000)
+  t.same([log.damage.ranges, log.logStartOffset], [[], 0])
+})
+
+t.test('it keeps its start if the first record of another replica is damaged, and not expired', async (t) => {
+  const { c, log } = await withLaterStarts('compact,delete', [1, 0])
+  c.node(3).partition().log.damage.onFound = undefined
+  await damage(c, 3, 0)
+  await damage(c, 1, 3)
+  await c.run(10_000)
+  t.same([log.damage.ranges.length, log.logStartOffset], [1, 0])
+})
+
+t.test('it keeps its start without retention, and a copy that has replaced nothing leaves no trace', async (t) => {
+  const { c, log } = await withLaterStarts('compact', [1, 1])
+  await damage(c, 1, 3)
+  await c.run(10_000)
+  t.same([log.damage.ranges.length, log.logStartOffset, log.damage.isHalfCopied], [1, 0, false])
+})
+
+/** Broker 1 has removed more values than the others, which have removed a tombstone that it still has. */
+async function compactedDifferently() {
+  const { c, write, keysOn, stateOn } = await compacted()
+  c.setConfig(RESOURCE.TOPIC, 't', 'internal.segment.bytes', '100')
+  for (const key of ['w', 'gone', 'x']) await write(key, Buffer.of(1))
+  await write('gone', null)
+  for (const key of 'ab') await write(key, Buffer.of(1), [2, 3])
+  for (const key of 'kyk') await write(key, Buffer.of(1))
+  await write('z', Buffer.of(1), [1])
+  t.same([keysOn(1), keysOn(2)], ['a,b,gone,k,w,x,y,z', 'a,b,k,k,w,x,y,z'])
+  return { c, stateOn: (id: number) => stateOn(id).split(',').sort().join() }
+}
+
+async function loseAllGapLists(c: Cluster, lostSegments: Record<number, number> = {}): Promise<void> {
+  c.controllerResponds = false
+  for (const id of [1, 2, 3]) await c.node(id).stop()
+  for (const id of [1, 2, 3]) {
+    const { disk } = c.node(id)
+    disk.remove('/data/t-0/segment-gap-checkpoint')
+    for (const path of disk.paths())
+      if (path.startsWith(`/data/t-0/${String(lostSegments[id]).padStart(20, '0')}`)) disk.remove(path)
+  }
+  for (const id of [1, 2, 3]) await c.start(id)
+  await c.run(30_000)
+}
+
+const isWhole = (c: Cluster) => [1, 2, 3].map((id) => c.node(id).partition().log.damage.ranges.length === 0)
+
+t.test('replicas that have compacted differently need no operator when all lose their lists of gaps', async (t) => {
+  const { c, stateOn } = await compactedDifferently()
+  await loseAllGapLists(c)
+  t.same([isWhole(c), [1, 2, 3].map(stateOn)], [[true, true, true], Array(3).fill('a,b,k,w,x,y,z')])
+})
+
+t.test('one that has also lost a value gets it back', async (t) => {
+  const { c, stateOn } = await compactedDifferently()
+  await loseAllGapLists(c, { 2: 2 })
+  t.same([isWhole(c), [1, 2, 3].map(stateOn)], [[true, true, true], Array(3).fill('a,b,k,w,x,y,z')])
+})
+
+t.test('a lost tombstone whose value is still there does not pass for an expired one', async (t) => {
+  const { c, write } = await compacted()
+  c.setConfig(RESOURCE.TOPIC, 't', 'internal.segment.bytes', '100')
+  for (const key of ['w', 'k', 'k']) await write(key, Buffer.of(1), [1, 2, 3])
+  for (const key of ['gone', 'x']) await write(key, Buffer.of(1))
+  await write('gone', null)
+  for (const key of 'ab') await write(key, Buffer.of(1))
+  await loseAllGapLists(c, { 1: 5, 2: 4, 3: 4 })
+  t.same(isWhole(c), [false, false, false])
+})
+
+t.test('a reference that answers the second time in shorter pieces has not changed', async (t) => {
+  const { c, write, stateOn } = await compacted()
+  for (const key of ['w', 'x', 'k', 'y', 'k', 'z']) await write(key, Buffer.of(1), [1, 2, 3])
+  c.controllerResponds = false
+  const { log } = c.node(1).partition()
+  const run = log.repair.run.bind(log.repair)
+  let isConfirming = false
+  c.node(1).onFetch = (request) => {
+    if (isConfirming) Object.assign(request.topics[0]!.partitions[0]!, { partitionMaxBytes: 1 })
+    return request
+  }
+  log.repair.run = (source, ranges) => {
+    const { confirm } = source.reference!
+    source.reference!.confirm = () => {
+      isConfirming = true
+      return confirm().finally(() => (isConfirming = false))
+    }
+    return run(source, ranges)
+  }
+  await damage(c, 1, 3)
+  await c.run(10_000)
+  t.same([stateOn(1), log.damage.ranges], ['w,x,y,k,z', []])
+})

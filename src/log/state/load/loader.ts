@@ -97,6 +97,7 @@ class Loader {
   #endOffset = 0
   #storedEpoch = -1
   #hasCutRecords = false
+  #latestStart = Number.POSITIVE_INFINITY
 
   constructor(options: LoadOptions, files: LogFiles, survey: Survey) {
     const { environment, producerIdExpirationMs = 86_400_000 } = options
@@ -158,6 +159,8 @@ class Loader {
     const survey = this.#survey
     const { epochs, truncated } = survey.parts
     const savedEpochs = epochs.entries
+    // The leader epochs of a clean shutdown begin at the log start, or later if entries are lost.
+    if (survey.facts.clean) this.#latestStart = savedEpochs[0]?.startOffset ?? this.#latestStart
     restoreEpochs(survey)
     for (const segment of this.#segments.all.slice(0, -1)) segment.closeFile()
     const recovery = new Recovery(survey, this.#producers, this.#options.config)
@@ -267,7 +270,7 @@ class Loader {
       txnChecksums: survey.txnChecksums,
       firstSegmentMark: survey.mark,
       startMark: survey.startMark,
-      startDoubtedTo: facts.hasLogStarts ? 0 : endOffset,
+      startDoubtedTo: facts.hasLogStarts ? 0 : Math.min(endOffset, this.#latestStart),
       unsyncedMarks: survey.unsyncedMarks,
       ownSegments: survey.ownSegments,
       hasForeignFiles: survey.hasForeignFiles,

@@ -1,0 +1,83 @@
+// Each replica removes tombstones by its own clock. So each may have records in another's gaps, although nothing is lost.
+import type { Offsets } from '../../../protocol/offsets.ts'
+import { type BatchView, batches } from '../../../protocol/records/batch.ts'
+import { type DecodedRecord, readRecords } from '../../../protocol/records/record.ts'
+import { giveBack } from '../../base/slabs.ts'
+import type { Log } from '../../log/log.ts'
+import { isAmong } from '../../log/state/damage/log-damage.ts'
+import type { Partition } from '../partition.ts'
+import type { PeerReader } from './peer-reader.ts'
+
+interface Tombstones {
+  /** The offset of each key's last tombstone. */
+  readonly offsets: Map<string, number>
+  keyBytes: number
+}
+
+const MAX_KEY_BYTES = 2 * 1024 * 1024
+const READ_BYTES = 1024 * 1024
+
+/**
+ * Returns whether the other replicas have only tombstones and markers in the damaged ranges of a log, and the log has no
+ * record that needs one of them. No reader can tell such gaps from compaction.
+ */
+export async function lacksOnlyExpired(peers: PeerReader, partition: Partition): Promise<boolean> {
+  const { log } = partition
+  const { ranges } = log.damage
+  const tombstones: Tombstones = { offsets: new Map(), keyBytes: 0 }
+  const ended = ranges.map(() => new Set<number>())
+  for (const [at, range] of ranges.entries())
+    for await (const batch of batchesElsewhere(peers, partition, range)) {
+      if (batch?.isControl) ended[at]!.add(batch.producerId)
+      else if (batch === undefined || !addTombstones(tombstones, batch)) return false
+    }
+  const open = new Set<number>()
+  for (const [at, { start }] of ranges.entries()) {
+    for await (const batch of ownBatches(log, ranges[at - 1]?.end ?? log.logStartOffset, start))
+      if (needsTombstone(tombstones, open, batch)) return false
+    if (!open.isDisjointFrom(ended[at]!)) return false
+  }
+  return log.damage.ranges.every((range) => isAmong(range, ranges))
+}
+
+/** Returns false if the batch has a value, or there are too many keys. */
+function addTombstones(tombstones: Tombstones, batch: BatchView): boolean {
+  if (batch.magic < 2) return false
+  for (const { key, value, offset } of readRecords(batch)) {
+    tombstones.keyBytes += key?.length ?? 0
+    if (key === null || value !== null || tombstones.keyBytes > MAX_KEY_BYTES) return false
+    const name = key.toString('latin1')
+    tombstones.offsets.set(name, Math.max(offset, tombstones.offsets.get(name) ?? 0))
+  }
+  return true
+}
+
+/** Also keeps track of the producers whose transactions are open. */
+function needsTombstone({ offsets }: Tombstones, open: Set<number>, batch: BatchView): boolean {
+  if (batch.isControl) open.delete(batch.producerId)
+  else if (batch.isTransactional && batch.recordCount > 0) open.add(batch.producerId)
+  const isDeleted = ({ key, value, offset }: DecodedRecord) =>
+    key !== null && value !== null && offset < (offsets.get(key.toString('latin1')) ?? 0)
+  return batch.magic < 2 || (!batch.isControl && readRecords(batch).some(isDeleted))
+}
+
+/** Yields undefined for a live replica that does not answer. */
+async function* batchesElsewhere(peers: PeerReader, partition: Partition, { start, end }: Offsets) {
+  for (const brokerId of peers.of(partition))
+    for (let offset = start; offset < end;) {
+      const copy = await peers.read(brokerId, partition, offset)
+      if (copy === undefined) return yield undefined
+      yield* copy.batches.filter(({ baseOffset }) => baseOffset < end)
+      offset = copy.batches.at(-1)?.nextOffset ?? (copy.resumesAt > offset ? copy.resumesAt : end)
+    }
+}
+
+async function* ownBatches(log: Log, start: number, upTo: number): AsyncGenerator<BatchView> {
+  for (let offset = start; offset < upTo;) {
+    const { records } = await log.read({ offset, upTo, maxBytes: READ_BYTES, minOneBatch: true, failsFast: true })
+    const read = [...batches(Buffer.concat(records))]
+    giveBack(records)
+    yield* read
+    offset = read.at(-1)?.nextOffset ?? upTo
+  }
+}
