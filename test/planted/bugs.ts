@@ -200,7 +200,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'reference-is-not-confirmed',
     breaks: 'a repair that outlasts a tombstone brings no deleted key back',
     tests: ['test/replica/repair/compacted-repairs.test.ts'],
-    patches: [{ file: 'src/log/operations/repair/repair.ts', find: '.run(confirm)', replace: '.run()' }],
+    patches: [{ file: 'src/log/operations/repair/repair.ts', find: '.run(confirm,', replace: '.run(undefined,' }],
   },
   {
     name: 'half-copied-log-is-served',
