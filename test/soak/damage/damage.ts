@@ -5,6 +5,7 @@ import { COMBINED, LAYOUTS, Nodes } from '../nodes.ts'
 import { Checks, type Outcome, type SoakRun, say, total, withNodes } from '../outcome.ts'
 import { ALL_NODES_CASES } from './cases/all-nodes.ts'
 import { CLONE_CASES } from './cases/clone.ts'
+import { COMPACTED_CASES } from './cases/compacted.ts'
 import { COORDINATOR_CASES } from './cases/coordinators.ts'
 import { EQUALITY_CASES } from './cases/equality.ts'
 import { FULL_DISK_CASES } from './cases/full-disks.ts'
@@ -22,6 +23,7 @@ import { TABLE_HEAD, tableRow } from './table.ts'
 
 const CASES = [
   ...SEGMENT_CASES,
+  ...COMPACTED_CASES,
   ...UNREAD_CASES,
   ...EQUALITY_CASES,
   ...COORDINATOR_CASES,

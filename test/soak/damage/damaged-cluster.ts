@@ -59,13 +59,19 @@ export class DamagedCluster {
     return this.nodes.all.filter(({ roles }) => roles.includes('controller')) as [SoakNode, SoakNode, SoakNode]
   }
 
-  /** Creates a topic on all brokers, with broker 1 as its preferred leader, and writes `count` records. */
-  async fill(name: string, count: number): Promise<void> {
+  /** Creates a topic on all brokers, with broker 1 as its preferred leader. */
+  async create(name: string, config: Readonly<Record<string, string>> = {}): Promise<void> {
+    const configs = Object.entries(config).map(([name, value]) => ({ name, value }))
     const assignments = [{ partitionIndex: 0, brokerIds: this.nodes.brokers.map(({ id }) => id) }]
-    const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments, configs: [] }]
+    const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments, configs }]
     const create = () => this.client.any((peer) => peer.send(API_KEY.CREATE_TOPICS, { topics, timeoutMs: 3000 }))
     const done: number[] = [ErrorCode.NONE, ErrorCode.TOPIC_ALREADY_EXISTS]
     await until(WITHIN_MS, `topic ${name} was not created`, create, ({ topics }) => done.includes(topics[0]!.errorCode))
+  }
+
+  /** Creates a topic, and writes `count` records. */
+  async fill(name: string, count: number): Promise<void> {
+    await this.create(name)
     this.acknowledged.set(name, new Map())
     for (let written = 0; written < count; written += BATCH_RECORDS) await this.write(name, BATCH_RECORDS)
   }
