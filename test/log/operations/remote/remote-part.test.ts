@@ -1,4 +1,5 @@
 import t from 'tap'
+import { encodeProducerSnapshot } from '../../../../protocol/checkpoint/producer-snapshot.ts'
 import { batch, failOn, NOW_MS, offsetsIn, threeSegments } from '../../world.ts'
 
 const TIERED = { 'remote.storage.enable': true }
@@ -18,6 +19,19 @@ t.test('no segment leaves the disk unless a restart will know that the log is ti
     w.disk.hook = undefined
     t.equal(w.reopenUnclean().logStartOffset, 0)
   }
+})
+
+t.test('a restored first snapshot brings back a transaction that is still open', async (t) => {
+  const w = await threeSegments(TIERED)
+  w.log.tiering.offloadBelow(3)
+  w.log.producers.snapshots.remove(3)
+  t.ok(w.log.tiering.lacksFirstSnapshot)
+  t.equal(await w.log.tiering.producerSnapshot(6), undefined, 'nothing is uploaded meanwhile')
+  const last = { lastSequence: 0, lastOffset: 1, offsetDelta: 0, timestamp: NOW_MS }
+  const open = { producerId: 7, epoch: 0, ...last, coordinatorEpoch: -1, currentTxnFirstOffset: 1 }
+  await w.log.repair.restoreFirstSnapshot(3, encodeProducerSnapshot([open]))
+  t.same([w.log.tiering.lacksFirstSnapshot, w.log.producers.firstUnstableOffset], [false, 1])
+  t.equal(w.reopenUnclean().producers.firstUnstableOffset, 1)
 })
 
 t.test('a broker without a store counts no local record as uploaded', async (t) => {
