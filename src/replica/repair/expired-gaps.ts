@@ -62,7 +62,11 @@ function needsTombstone({ offsets }: Tombstones, open: Set<number>, batch: Batch
 }
 
 /** Yields undefined for a live replica that does not answer. */
-async function* batchesElsewhere(peers: PeerReader, partition: Partition, { start, end }: Offsets) {
+async function* batchesElsewhere(
+  peers: PeerReader,
+  partition: Partition,
+  { start, end }: Offsets,
+): AsyncGenerator<BatchView | undefined, void, undefined> {
   for (const brokerId of peers.of(partition))
     for (let offset = start; offset < end;) {
       const copy = await peers.read(brokerId, partition, offset)
