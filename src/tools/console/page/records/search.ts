@@ -8,6 +8,8 @@ import { type ApiError, call, reloadAll, topicPath } from '../api.ts'
 const PAGE_RECORDS = 50
 /** The live view, which shows records as they are written, keeps this many records and drops older ones. */
 const LIVE_RECORDS = 200
+/** The live view looks for earlier matches in at least this many offsets, however few one request has time for. */
+const LIVE_EARLIER_OFFSETS = 10_000
 const LIVE_POLL_MS = 500
 const RETRY_MS = 1500
 const MAX_HEADER_NAMES = 200
@@ -152,9 +154,12 @@ class Search {
         let found = await this.#ask({ after: this.#ends, limit: PAGE_RECORDS }, signal)
         const { ends } = found
         const arrived = [...found.records]
-        while (this.#ends !== undefined && found.cursor !== null && arrived.length < LIVE_RECORDS) {
-          found = await this.#ask({ cursor: found.cursor, limit: LIVE_RECORDS - arrived.length }, signal)
+        const [most, offsets] =
+          this.#ends === undefined ? [PAGE_RECORDS, LIVE_EARLIER_OFFSETS] : [LIVE_RECORDS, Infinity]
+        for (let { searched } = found; found.cursor !== null && arrived.length < most && searched < offsets;) {
+          found = await this.#ask({ cursor: found.cursor, limit: most - arrived.length }, signal)
           arrived.push(...found.records)
+          searched += found.searched
         }
         const { records, skipped } = this.progress
         const places = new Set(arrived.map(placeOf))
