@@ -53,8 +53,13 @@ for (const id of [1, 2, 3]) {
   await cluster.waitForNoLag('billing', WAIT)
 }
 
+// kafkajs learns of a new coordinator only from a refused request, and does not repeat a refused commit when it stops.
+await order(1)
+await cluster.waitForNoLag('billing', WAIT)
+
+const committed = ids.length
 await order(300)
-await cluster.waitForMessages('invoices', ({ key }) => ids.indexOf(key) >= 300, WAIT)
+await cluster.waitForMessages('invoices', ({ key }) => ids.indexOf(key) >= committed, WAIT)
 service.kill('SIGTERM')
 assert.deepEqual(await exited, [0, null])
 
@@ -62,7 +67,7 @@ assert.deepEqual(await exited, [0, null])
 const invoiced = new Set((await cluster.messages('invoices')).map(({ key }) => key))
 for (const { key } of openStore(DATABASE).db.prepare('SELECT key FROM outbox').all()) invoiced.add(key)
 assert.deepEqual(
-  ids.slice(0, 300).filter((id) => !invoiced.has(id)),
+  ids.slice(0, committed).filter((id) => !invoiced.has(id)),
   [],
 )
 assert.deepEqual(await cluster.messages('orders.dlq'), [])
