@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Program } from '../../node/broker-process.ts'
-import { type Outcome, say } from '../outcome.ts'
+import type { Outcome } from '../outcome.ts'
 import { Container } from './container.ts'
 import { Onlooker } from './onlooker.ts'
 import { upTo, withSmallNode } from './small-node.ts'
@@ -16,7 +16,7 @@ async function* lines(): AsyncGenerator<string> {
 }
 
 /** Four producers and two consumers of kcat work while the console's pages and the metrics are read again and again. */
-export const traffic = (partitions: number, pages: 'may be refused' | 'must work'): Promise<Outcome> =>
+export const traffic = (partitions: number, maxRefused: number): Promise<Outcome> =>
   withSmallNode(
     `traffic on ${partitions} partitions beside console, registry and metrics`,
     new Container(128),
@@ -36,8 +36,8 @@ export const traffic = (partitions: number, pages: 'may be refused' | 'must work
         let looks = 0
         for (const endMs = performance.now() + LOOKS_MS; performance.now() < endMs; looks++)
           refused += (await Promise.all([onlooker.look(), pause(LOOK_EVERY_MS)]))[0].length
-        say(`# ${refused} pages and scrapes were refused for lack of memory`)
-        if (pages === 'must work') checks.check('no page is refused', refused === 0)
+        const refusals = `${refused} pages and scrapes were refused for lack of memory, of at most ${maxRefused}`
+        checks.check(refusals, refused <= maxRefused)
         checks.check(
           'the clients still work',
           [...producers, ...consumers].every(({ exit }) => exit === undefined),
