@@ -989,7 +989,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     patches: [
       {
         file: 'src/log/operations/compact/batch-filter.ts',
-        find: 'offset >= keys.get(bytes, start, end)',
+        find: 'keys.isNewest(offset, bytes, start, end)',
         replace: 'offset > keys.get(bytes, start, end)',
       },
     ],

@@ -118,7 +118,7 @@ function isSuperseded(batch: BatchView, { keys, keysEnd }: FilterOptions): boole
  * record without a key, so that compaction removes it.
  */
 function isNewest({ offset, keyBytes: bytes, keyStart: start, keyEnd: end }: RecordView, keys: KeyOffsets): boolean {
-  return bytes !== null && offset >= keys.get(bytes, start, end)
+  return bytes !== null && keys.isNewest(offset, bytes, start, end)
 }
 
 /**

@@ -4,8 +4,7 @@ import { KeyHash } from './key-hash.ts'
 
 /** The memory needed for each key, which is stored as a 128-bit hash plus an offset. */
 const BYTES_PER_KEY = 24
-const GROUP_OFFSETS = 16
-const MAX_GROUPS = 4 * 1024 * 1024
+const MAX_BITMAP_BYTES = 4 * 1024 * 1024
 /** Usual size of a page of memory. */
 const PAGE_BYTES = 4096
 
@@ -21,12 +20,12 @@ export class KeyOffsets {
   /** For each slot, the key's newest offset plus 1. A free slot holds 0, and a marked key is negated. */
   readonly #offsets: Float64Array
   readonly #hash: KeyHash
-  /**
-   * The log's offsets are divided into ranges of equal size. For each range, this counts the records that are the
-   * newest for their key.
-   */
+  /** A bit for each offset from `#firstOffset` on, which is set if its record is the newest for its key. */
   readonly #newest: Uint8Array
+  /** The offsets that have a bit. None has once `set` has met offsets out of order, which a plain batch may have. */
+  #bits: number
   #firstOffset = -1
+  #lastOffset = -1
   #count = 0
 
   /**
@@ -43,8 +42,9 @@ export class KeyOffsets {
     this.#hash = new KeyHash(secret)
     this.#slots = Math.max(2, Math.min(Math.floor(maxBytes / BYTES_PER_KEY), Math.ceil(records / loadFactor) + 1))
     this.#maxKeys = Math.max(1, Math.min(Math.floor(this.#slots * loadFactor), this.#slots - 1))
-    const groups = Math.min(Math.ceil(records / GROUP_OFFSETS), MAX_GROUPS, Math.ceil(maxBytes / 8))
-    const memory = new ArrayBuffer(BYTES_PER_KEY * this.#slots + groups)
+    const bitmapBytes = Math.min(Math.ceil(Math.min(records, maxBytes) / 8), MAX_BITMAP_BYTES)
+    const memory = new ArrayBuffer(BYTES_PER_KEY * this.#slots + bitmapBytes)
+    this.#bits = 8 * bitmapBytes
     this.#hashes = new Int32Array(memory, 0, 4 * this.#slots)
     this.#offsets = new Float64Array(memory, this.#hashes.byteLength, this.#slots)
     this.#newest = new Uint8Array(memory, BYTES_PER_KEY * this.#slots)
@@ -82,14 +82,12 @@ export class KeyOffsets {
   set(offset: number, bytes: Buffer, start = 0, end = bytes.length): boolean {
     if (this.#count >= this.#maxKeys) return false
     const slot = this.#find(bytes, start, end)
-    if (this.#offsets[slot] === 0) {
-      this.#hashes.set(this.#hash.words, 4 * slot)
-      this.#count++
-    } else {
-      this.#countNewest(this.#offsets[slot]! - 1, -1)
-    }
+    if (offset <= this.#lastOffset) this.#bits = 0
     if (this.#firstOffset < 0) this.#firstOffset = offset
-    this.#countNewest(offset, 1)
+    this.#lastOffset = offset
+    if (this.#offsets[slot] === 0) this.#occupy(slot)
+    else this.#flipBit(this.#offsets[slot]! - 1)
+    this.#flipBit(offset)
     this.#offsets[slot] = offset + 1
     return true
   }
@@ -101,10 +99,7 @@ export class KeyOffsets {
   addEarlier(offset: number, bytes: Buffer, start: number, end: number): boolean {
     if (this.#count >= this.#maxKeys) return false
     const slot = this.#find(bytes, start, end)
-    if (this.#offsets[slot] === 0) {
-      this.#hashes.set(this.#hash.words, 4 * slot)
-      this.#count++
-    }
+    if (this.#offsets[slot] === 0) this.#occupy(slot)
     this.#offsets[slot] = Math.max(this.#offsets[slot]!, offset + 1)
     return true
   }
@@ -124,20 +119,32 @@ export class KeyOffsets {
    * Compaction can then drop the range without decoding it. All keys up to offset `last` must already be in this table.
    */
   mayHaveNewest(first: number, last: number): boolean {
-    if (this.#firstOffset < 0 || first < this.#firstOffset) return true
-    for (let group = this.#groupOf(first); group <= this.#groupOf(last); group++) {
-      if (group >= this.#newest.length || this.#newest[group]! > 0) return true
-    }
-    return false
+    const [from, to] = [this.#bitOf(first), this.#bitOf(last)]
+    return from < 0 || to < 0 || this.#newest.subarray(from >> 3, (to >> 3) + 1).some((bits) => bits !== 0)
   }
 
-  #groupOf(offset: number): number {
-    return Math.floor((offset - this.#firstOffset) / GROUP_OFFSETS)
+  /** Whether no later record has the key of this one. A bit spares the hash, but only the key can drop a record. */
+  isNewest(offset: number, bytes: Buffer, start: number, end: number): boolean {
+    const bit = this.#bitOf(offset)
+    return (bit >= 0 && (this.#newest[bit >> 3]! & (1 << (bit & 7))) !== 0) || offset >= this.get(bytes, start, end)
   }
 
-  #countNewest(offset: number, change: number): void {
-    const group = this.#groupOf(offset)
-    if (group < this.#newest.length) this.#newest[group]! += change
+  /** Returns a negative number if the offset has no bit. */
+  #bitOf(offset: number): number {
+    const bit = offset - this.#firstOffset
+    return this.#firstOffset >= 0 && bit < this.#bits ? bit : -1
+  }
+
+  #flipBit(offset: number): void {
+    const bit = this.#bitOf(offset)
+    if (bit >= 0) this.#newest[bit >> 3]! ^= 1 << (bit & 7)
+  }
+
+  /** Gives a free slot to the key that `#find` has hashed. */
+  #occupy(slot: number): void {
+    const { words } = this.#hash
+    for (let word = 0; word < 4; word++) this.#hashes[4 * slot + word] = words[word]!
+    this.#count++
   }
 
   /** Returns the newest offset of a key, or -1 for an unknown key. */

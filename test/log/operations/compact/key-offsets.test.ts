@@ -1,6 +1,7 @@
 import t from 'tap'
 import { KeyHash } from '../../../../src/log/operations/compact/key-hash.ts'
 import { KeyOffsets } from '../../../../src/log/operations/compact/key-offsets.ts'
+import { SeededRandom } from '../../../../src/testing/seeded-random.ts'
 
 const SECRET = Buffer.from('00112233445566778899aabbccddeeff', 'hex')
 
@@ -59,6 +60,38 @@ t.test("the cleaner's key table can tell when all records in an offset range hav
     [true, false, true, false, true],
   )
 })
+
+t.test(
+  'a record is the newest exactly if no later one has its key, with and without a bit for its offset',
+  async (t) => {
+    const random = new SeededRandom(1)
+    for (const records of [2, 40, 200]) {
+      const keys = new KeyOffsets({ records, maxBytes: 1_000_000, loadFactor: 0.01 }, SECRET)
+      const log = Array.from({ length: 100 }, (_, at) => ({
+        offset: 7 + 2 * at,
+        key: Buffer.from(`${random.below(records - 1)}`),
+      }))
+      for (const { offset, key } of log) keys.set(offset, key)
+      t.same(
+        log.filter(({ offset, key }) => keys.isNewest(offset, key, 0, key.length)),
+        log.filter(({ key }, at) => log.findLastIndex((other) => other.key.equals(key)) === at),
+      )
+    }
+  },
+)
+
+t.test(
+  'of two records with one offset, which a plain batch may have, the one that is not replaced stays',
+  async (t) => {
+    const keys = new KeyOffsets({ records: 100, maxBytes: 1_000_000, loadFactor: 0.9 }, SECRET)
+    const [a, b] = [Buffer.from('a'), Buffer.from('b')]
+    keys.set(0, a)
+    keys.set(0, b)
+    t.ok(keys.mayHaveNewest(0, 1))
+    keys.set(50, a)
+    t.same([keys.mayHaveNewest(0, 1), keys.isNewest(0, a, 0, 1), keys.isNewest(0, b, 0, 1)], [true, false, true])
+  },
+)
 
 t.test(
   "the cleaner's offset map tells two keys apart even if they have the same MurmurHash3 hash (x86, 128 bits, seed 0)",
