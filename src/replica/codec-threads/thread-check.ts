@@ -49,6 +49,6 @@ function inSharedMemory(checked: CheckedRecords, shared: ArrayBufferLike): Check
   const { maxTimestamp, rewritten } = checked
   if (rewritten === undefined || rewritten.length > shared.byteLength) return checked
   const copy = Buffer.from(shared, 0, rewritten.length)
-  copy.set(rewritten)
+  rewritten.copy(copy)
   return { maxTimestamp, rewritten: copy }
 }
