@@ -123,7 +123,9 @@ export function scanRecords(batch: BatchView, body?: Buffer): RecordScan {
     if (cursor.varint() !== index) isDense = false
     if (!cursor.skipNullableBytes()) hasNullKey = true
     cursor.skipNullableBytes()
-    skipHeaders(cursor)
+    // V8 inlines no further call here, and most records have no headers.
+    if (cursor.at < cursor.end && cursor.buffer[cursor.at] === 0) cursor.at++
+    else skipHeaders(cursor)
     if (cursor.at - start !== length) throw sizeDiffers(length, cursor.at - start)
   }
   ensureEnd(cursor)
