@@ -28,7 +28,7 @@ import { transactions } from './transactions.ts'
 import { waits } from './waits/waits.ts'
 
 const USAGE = `npm run bench -- start|produce|fetch|latency|background|scrub|idle|reset|fixture|go-subtests|registry|transactions|tls-crowd|console|trace|chaos|all [options]
-       npm run bench -- figures [--resume]
+       npm run bench -- figures [--resume] [--against COMMIT]
                     measures the figures of docs/performance.md and README.md, and writes both; bench/README.md says what it needs
        npm run bench -- figures large [--against COMMIT] [options]
                     runs compare large, and writes only its tables in both pages

@@ -53,7 +53,6 @@ async function measureLargeRows(results: Results, settings: Settings, save: () =
 }
 
 async function measureAll(results: Results, settings: Settings, save: () => void): Promise<void> {
-  if (settings.commit !== null) throw new Error('only figures large takes --against')
   ensureEquipped()
   if (!canUnshare()) throw new Error('the failures need root on Linux, iptables and strace')
   const onRow: OnRow = (name, summary) => {
@@ -63,7 +62,7 @@ async function measureAll(results: Results, settings: Settings, save: () => void
   const missing = (of: Figure['bench']) =>
     FIGURES.filter(({ bench, row }) => bench === of && !(row in results.rows)).map(({ row }) => row)
 
-  await measureRows(missing('compare'), { ...settings, ...SIZES }, onRow)
+  await measureRows(missing('compare'), { ...settings, ...SIZES, commit: null }, onRow)
   if (missing('waits').length > 0) await measureWaits(missing('waits'), onRow)
   if (missing('disks').length > 0) onRow('backfill', measureBackfill(BACKFILL_SECONDS))
   for (const name of Object.keys(FAILURES)) {

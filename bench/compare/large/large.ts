@@ -80,7 +80,7 @@ export const LARGE_ROWS: readonly LargeRow[] = [
   produce('Three nodes, gzip of 900 kB', { batchBytes: 900_000, codec: Codec.GZIP, nodes: 3 }),
 ]
 
-export const LARGE_SIZES = { rounds: 3, seconds: 2, megabytes: 150 }
+export const LARGE_SIZES = { rounds: 5, seconds: 2, megabytes: 150 }
 const BUILD_WARM_UP_SECONDS = 3
 const BROKER_CONFIG = { ...CONFIG, ...WITHOUT_SCRUBBER, 'log.cleaner.backoff.ms': '100' }
 
