@@ -151,10 +151,49 @@ export function knownSpace(disk: Disk, path: string): ReturnType<Disk['space']> 
 
 /** Ignores a disk error, for a file that does not decide whether its directory has failed. */
 export function unlessFailed<T>(otherwise: T, call: () => T): T {
+  return unless((error) => error instanceof DiskError, otherwise, call)
+}
+
+/** Like `unlessFailed`, for the errors that `isExpected` accepts. */
+export function unless<T>(isExpected: (error: unknown) => boolean, otherwise: T, call: () => T): T {
   try {
     return call()
   } catch (error) {
-    if (!(error instanceof DiskError)) throw error
+    if (!isExpected(error)) throw error
     return otherwise
   }
 }
+
+/** Passes a disk error of `call` to `handle`, and throws any other. */
+export function onDiskError(call: () => void, handle: (error: DiskError) => void): void {
+  try {
+    call()
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error
+    handle(error)
+  }
+}
+
+/** Closes the file after the synchronous `use`. With `using`, two failures would make an error that is no DiskError. */
+export function withFile<T>(file: DiskFile, use: (file: DiskFile) => T): T {
+  try {
+    return use(file)
+  } finally {
+    file.close()
+  }
+}
+
+export async function syncFile(disk: Disk, path: string): Promise<void> {
+  const file = disk.open(path)
+  try {
+    await file.syncAsync()
+  } finally {
+    file.close()
+  }
+}
+
+export const syncFileNow = (disk: Disk, path: string): void => withFile(disk.open(path), (file) => file.sync())
+
+/** Creates an empty file, unless it exists. Returns false if the disk is full. */
+export const createIfRoom = (disk: Disk, path: string): boolean =>
+  unless(isDiskFull, false, () => withFile(disk.open(path, { create: true }), () => true))

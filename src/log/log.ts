@@ -4,10 +4,11 @@ import type { BatchView } from '../../protocol/records/batch.ts'
 import type { Int64 } from '../../protocol/records/integers.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { AcceptsRange } from '../base/chunks.ts'
-import { DiskError } from '../base/disk.ts'
+import { type DiskError, onDiskError } from '../base/disk.ts'
 import type { Mark } from './changes.ts'
 import { isFutureDir } from './file-names.ts'
-import { runFilesAsync, runFilesSync } from './files/disk-reader.ts'
+import { runFilesAsync } from './files/disk-reader.ts'
+import { runFilesSync } from './files/disk-work.ts'
 import { type AppendInfo, checkProducers, type LeaderAppend, type ProducerChecks } from './operations/append/append.ts'
 import { Appender, type FollowerAppend } from './operations/append/appender.ts'
 import { FetchedGaps } from './operations/append/fetched-gaps.ts'
@@ -29,7 +30,7 @@ import type { Segment } from './segment/segment.ts'
 import type { SetAsideReason } from './shared/set-aside.ts'
 import { type Volume, writerOf } from './shared/space/volume.ts'
 import type { LogDamage } from './state/damage/log-damage.ts'
-import { Flusher } from './state/flusher.ts'
+import { Flusher, ignoreFailedFlush } from './state/flusher.ts'
 import { type LoadedLog, type LoadOptions, loadLog } from './state/load/loader.ts'
 import { LogState } from './state/log-state.ts'
 import type { ProducerState } from './state/producers/producer-state.ts'
@@ -145,7 +146,7 @@ export class Log {
     this.volume = environment.volumes.of(dir)
     this.wasIncomplete = loaded.isIncomplete
     this.storedEpoch = loaded.storedEpoch
-    this.hadForeignFiles = loaded.hasForeignFiles
+    this.hadForeignFiles = loaded.survey.hasForeignFiles
     this.#onLogStart = options.onLogStart
     this.#hasTopicConfig = options.hasTopicConfig ?? true
     this.#hasProducers = !options.isMetadataLog
@@ -159,7 +160,7 @@ export class Log {
     // The active segment is never compacted, but after a truncation the cleaner's checkpoint can point into it. So cap
     // the checkpointed offset at the start of that segment.
     if (options.compactedTo !== undefined)
-      this.#state.compactedTo = Math.min(options.compactedTo, loaded.segments.active.baseOffset)
+      this.#state.compactedTo = Math.min(options.compactedTo, this.#state.segments.active.baseOffset)
     // Such a log may be an earlier copy, which is less compacted than the checkpoint says.
     if (loaded.endOffset < (options.recoveryPoint ?? 0)) this.#state.compactedTo &&= loaded.logStartOffset
     if (loaded.hasTopicId) this.#state.topicIdFile.read(logger)
@@ -225,12 +226,11 @@ export class Log {
     this.#state.isTiered = config['remote.storage.enable'] && writerOf(this.topic) !== 'internal'
     // If remote-range-checkpoint is lost, only the entry for its start offset shows that a log is tiered.
     if (this.#state.isTiered && !wasTiered) this.#logStartSaved = this.#onLogStart?.()
-    try {
-      if (!this.isClosed) applyTiering(this.#state)
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      this.fail(error)
-    }
+    if (!this.isClosed)
+      onDiskError(
+        () => applyTiering(this.#state),
+        (error) => this.fail(error),
+      )
   }
 
   /**
@@ -251,10 +251,7 @@ export class Log {
   }
 
   #saveGaps(): void {
-    if (!this.#state.gaps.isUnsaved) return
-    this.#flusher.flushNames().catch(() => {
-      // The error can be ignored here, because the failed sync has already taken the log offline.
-    })
+    if (this.#state.gaps.isUnsaved) void this.#flusher.flushNames().catch(ignoreFailedFlush)
   }
 
   get logStartOffset(): number {
@@ -377,11 +374,7 @@ export class Log {
     this.#flusher.namesChanged()
     // Sync the topic id file in the background. Without that file, a restarted broker could not match the log to its
     // topic, and would set the log aside as stray.
-    environment.newLogs.add(() =>
-      this.#flusher.flushNames().catch(() => {
-        // The error can be ignored here, because the failed sync has already taken the log offline.
-      }),
-    )
+    environment.newLogs.add(() => this.#flusher.flushNames().catch(ignoreFailedFlush))
   }
 
   // The following methods append records.

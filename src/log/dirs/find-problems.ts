@@ -7,7 +7,7 @@ import { decodeProducerSnapshot } from '../../../protocol/checkpoint/producer-sn
 import { decodeQuorumState } from '../../../protocol/checkpoint/quorum-state.ts'
 import { DecodeError } from '../../../protocol/errors.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
-import { type Disk, DiskError } from '../../base/disk.ts'
+import { type Disk, DiskError, withFile } from '../../base/disk.ts'
 import { silentLogger } from '../../base/logger.ts'
 import { readLimited } from '../../base/read-limited.ts'
 import {
@@ -205,17 +205,14 @@ function problemOfContent(disk: Disk, file: string): string | undefined {
  * is intact.
  */
 function problemOfBatches(disk: Disk, path: string): string | undefined {
-  const file = disk.open(path, { readOnly: true })
-  try {
+  return withFile(disk.open(path, { readOnly: true }), (file) => {
     const size = file.size()
     const end = runSync(
       file,
       eachBatch(0, size, (batch) => batch.verifyCrc()),
     )
     return end < size || size === 0 ? `it is damaged: there is no valid batch at position ${end}` : undefined
-  } finally {
-    file.close()
-  }
+  })
 }
 
 /** Compares the indexes of an intact segment with its batches, and looks for bytes that hold no records. */

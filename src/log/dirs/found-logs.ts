@@ -1,43 +1,23 @@
+import path from 'node:path'
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
-import type { DiskError } from '../../base/disk.ts'
-import type { Logger } from '../../base/logger.ts'
-import { partitionDirName } from '../file-names.ts'
-import type { Log, LogOptions } from '../log.ts'
-import type { LogConfig } from '../log-config.ts'
-import type { LogEnvironment } from '../shared/environment.ts'
-import type { Checkpoints } from './checkpoints.ts'
-import type { LogCreator } from './log-creator.ts'
-import { type DirInfo, LogDirError, type LogDirs } from './log-dirs.ts'
+import { DiskError, isBusy } from '../../base/disk.ts'
+import { fileIn } from '../../base/file-in.ts'
+import { Scheduler } from '../../base/scheduling/scheduler.ts'
+import { NAME_PROBLEMS, partitionDirName } from '../file-names.ts'
+import { Log, type LogOptions } from '../log.ts'
+import type { Host } from './host.ts'
+import { ensureNameFree } from './log-creator.ts'
+import type { LogDir } from './log-dir.ts'
+import { LogDirError } from './log-dirs.ts'
 import type { LogTable } from './log-table.ts'
-import type { RetiredLogs, Retirement } from './retired-logs.ts'
-import { loadStoredLogs } from './stored-logs.ts'
-import type { Stray, StrayLogs } from './stray-logs.ts'
-import { type StrayHost, takeBack } from './take-back.ts'
-import type { TopicIdRepair } from './topic-ids.ts'
+import { type FindOptions, findLogs, KAFKA_TIERING_DIR } from './stored-logs.ts'
+import type { Stray } from './stray-logs.ts'
 
 /** The maximum number of directories that are listed in one log message. */
 const MAX_NAMED = 10
-
-/** The parts of the log manager that `FoundLogs` needs. */
-interface Host {
-  readonly environment: LogEnvironment
-  readonly checkpoints: Checkpoints
-  readonly logger: Logger
-  readonly table: LogTable
-  readonly creator: LogCreator
-  readonly config: LogConfig
-  readonly dirs: LogDirs
-  readonly retired: RetiredLogs
-  readonly strays: StrayLogs
-  readonly topicIds: TopicIdRepair
-  optionsOf(dir: string): Omit<LogOptions, 'topic' | 'partition' | 'topicId'>
-  producerExpirationMs(): number
-  retire(log: Log, kind: Retirement): void
-  dirOf(log: Log): DirInfo | undefined
-  guardDir(dir: string, action: () => void): void
-  failDir(dir: string, error: DiskError): void
-}
+/** If the logs take a long time to load, a progress message is logged at this interval. */
+const STILL_LOADING_MS = 1000
 
 /** Loads the logs that a start finds, and decides by the cluster metadata which of them the broker serves. */
 export class FoundLogs {
@@ -60,15 +40,63 @@ export class FoundLogs {
     return this.#formerOffsets.get(`${name} ${topicId}`)
   }
 
-  load(): Promise<void> {
-    return loadStoredLogs(this.#host.dirs.online, {
+  /**
+   * Loads the logs in the log directories, several at a time, and reports the progress if loading takes long.
+   *
+   * @throws LogDirError if the content of a directory is not valid
+   */
+  async load(): Promise<void> {
+    const { environment, config } = this.#host
+    const { disk, timers, logger } = environment
+    const dirs = this.#host.dirs.online
+    const failed = (dir: LogDir, error: unknown): undefined => {
+      if (!(error instanceof DiskError)) throw error
+      this.#host.failDir(dir.path, error)
+    }
+    const inDir = <T>(dir: LogDir, look: () => T): T | undefined => {
+      try {
+        return dir.isOnline ? look() : undefined
+      } catch (error) {
+        return failed(dir, error)
+      }
+    }
+    const hadTiering = dirs.some((dir) => inDir(dir, () => disk.exists(fileIn(dir.path, KAFKA_TIERING_DIR))))
+    const stored = dirs.map((dir) => ({ dir, logs: inDir(dir, () => this.#find(dir, hadTiering)) ?? [] }))
+    const count = stored.reduce((sum, { logs }) => sum + logs.length, 0)
+    environment.memory.warnOfShortage(count, this.#host.logger)
+    let loaded = 0
+    let refusal: { error: unknown } | undefined
+    const loadSome = async (dir: LogDir, logs: LogOptions[]): Promise<void> => {
+      for (let next = logs.shift(); next !== undefined && dir.isOnline && refusal === undefined; next = logs.shift()) {
+        try {
+          const producerIdExpirationMs = this.#host.producerExpirationMs()
+          const log = await Log.openAsync({ ...next, producerIdExpirationMs }).catch((error: unknown) =>
+            failed(dir, error),
+          )
+          if (log && dir.isOnline) this.#loaded(log)
+          else log?.abandon()
+        } catch (error) {
+          // Save the error, and throw it only after the other logs have finished loading. Otherwise a log could still be
+          // opened after broker startup has failed.
+          refusal ??= { error }
+        }
+        loaded++
+      }
+    }
+    const waiting = new Scheduler(timers).every(STILL_LOADING_MS, () =>
+      logger.info('still loading logs', { loaded, of: count }),
+    )
+    const length = config['num.recovery.threads.per.data.dir']
+    await Promise.all(stored.flatMap(({ dir, logs }) => Array.from({ length }, () => loadSome(dir, logs))))
+    waiting.cancel()
+    if (refusal !== undefined) throw refusal.error
+  }
+
+  #find(dir: LogDir, hadTiering: boolean): LogOptions[] {
+    const options: FindOptions = {
       environment: this.#host.environment,
-      logsAtATime: this.#host.config['num.recovery.threads.per.data.dir'],
       toleratesOtherDirs: this.#host.config['odradek.auto.recover.enable'],
       optionsOf: this.#host.optionsOf,
-      producerExpirationMs: this.#host.producerExpirationMs,
-      onCounted: (count) => this.#host.environment.memory.warnOfShortage(count, this.#host.logger),
-      onLoaded: (log) => this.#loaded(log),
       onMissing: () => {
         this.#hasLostRecords = true
       },
@@ -76,9 +104,9 @@ export class FoundLogs {
         this.#formerOffsets.set(`${name} ${topicId}`, former)
         this.#host.checkpoints.areHeld ||= former.end > 0 && topicId !== ZERO_UUID
       },
-      onDeleted: (dir) => this.#host.retired.removeLater(dir),
-      onFailure: (dir, error) => this.#host.failDir(dir.path, error),
-    })
+      onDeleted: (deleted) => this.#host.retired.removeLater(deleted),
+    }
+    return findLogs(dir, options, hadTiering)
   }
 
   #loaded(log: Log): void {
@@ -147,23 +175,52 @@ export class FoundLogs {
   takeBack(topicOf: (stray: Stray) => string | undefined): void {
     // An offline directory may have a newer log.
     if (this.#host.dirs.infos.some(({ isOnline }) => !isOnline)) return
-    const host: StrayHost = {
-      environment: this.#host.environment,
-      checkpoints: this.#host.checkpoints,
-      logs: this.#table.current,
-      hasSecondLog: (name) => this.#table.duplicates.has(name) || this.#table.futures.has(name),
-      ensureNameFree: (dir) => this.#host.creator.ensureNameFree(dir, { isRenamed: true }),
-      retire: (log) => (log.logEndOffset > 0 ? this.#markStray([log]) : this.#host.retire(log, 'delete')),
-      optionsOf: this.#host.optionsOf,
-      formerOffsets: this.#formerOffsets,
-    }
     for (const stray of this.#host.strays.find()) {
       const topic = topicOf(stray)
       if (topic === undefined) continue
       this.#host.guardDir(stray.dir, () => {
-        if (takeBack(host, { ...stray, topic })) this.#hasLostRecords = true
+        if (this.#takeBack({ ...stray, topic })) this.#hasLostRecords = true
       })
     }
+  }
+
+  /**
+   * Makes a `-stray` directory the log of its partition again, and returns whether it could. A kill between the two
+   * renames leaves the partition without a log, and the next start goes on from there.
+   */
+  #takeBack({ dir: from, topic, partition, topicId }: Stray): boolean {
+    const { disk, logger, ownSegments } = this.#host.environment
+    const name = partitionDirName({ topic, partition })
+    const dir = fileIn(path.dirname(from), name)
+    if (!this.#makeWayFor(name, topicId)) return false
+    try {
+      ensureNameFree(this.#host, dir, { isRenamed: true })
+      this.#host.checkpoints.ensureNotListed({ topic, partition, dir })
+      disk.rename(from, dir)
+    } catch (error) {
+      if (isBusy(error) || (error instanceof DiskError && NAME_PROBLEMS.has(error.code))) return false
+      throw error
+    }
+    disk.syncDir(path.dirname(dir))
+    const log = Log.open({ ...this.#host.optionsOf(dir), topic, partition, topicId, clean: false })
+    this.#table.current.set(name, log)
+    ownSegments.addLog(log)
+    const former = this.formerOffsets(name, topicId)
+    if (former !== undefined && former.end > log.logEndOffset) log.damage.losses.expect(former)
+    logger.warn('took back a log that had been renamed to -stray', { dir, from })
+    return true
+  }
+
+  /** Retires a partition's log if it is empty, or belongs to another topic. Returns whether no log has the name now. */
+  #makeWayFor(name: string, topicId: string): boolean {
+    if (this.#table.duplicates.has(name) || this.#table.futures.has(name)) return false
+    const log = this.#table.current.get(name)
+    if (log === undefined) return true
+    if (log.logEndOffset > 0 && (log.topicId === topicId || log.topicId === ZERO_UUID)) return false
+    this.#table.current.delete(name)
+    if (log.logEndOffset > 0) this.#markStray([log])
+    else this.#host.retire(log, 'delete')
+    return path.basename(log.dir) !== name
   }
 
   #markStray(logs: readonly Log[]): void {

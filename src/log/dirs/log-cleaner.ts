@@ -70,6 +70,7 @@ export class LogCleaner {
   #backlogBytes = 0
   #keysBytes = 0
   #wait: { readonly tasks: Scheduler; readonly timer: Timer; readonly sinceMs: number } | undefined
+  /** Two compactions never run at the same time. */
   readonly #passes = new OrderedTasks<'all'>()
 
   constructor(options: LogCleanerOptions) {
@@ -121,33 +122,26 @@ export class LogCleaner {
    * @returns whether a log was compacted
    */
   compactDirtiest(): Promise<boolean> {
-    return this.#inTurn(() => this.#compactDirtiest())
+    return this.#passes.run('all', async () => {
+      let isDone = false
+      for (const log of await this.#dirtyLogs()) {
+        isDone = await this.#compact(log)
+        if (isDone) break
+      }
+      await this.#removeOldSegments(true)
+      return isDone
+    })
   }
 
   /**
    * Immediately compacts every log that has uncompacted records in its closed segments, however low its dirty ratio is.
    */
   compactNow(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#passes.run('all', async () => {
       if (!this.#options.config['log.cleaner.enable']) return
       for (const log of [...this.#options.logs()])
         if (isCompacted(log.config) && !this.#damaged.has(log)) await this.#compact(log)
     })
-  }
-
-  /** Runs `work` after all earlier work has finished, so that two compactions never run at the same time. */
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    return this.#passes.run('all', work)
-  }
-
-  async #compactDirtiest(): Promise<boolean> {
-    let isDone = false
-    for (const log of await this.#dirtyLogs()) {
-      isDone = await this.#compact(log)
-      if (isDone) break
-    }
-    await this.#removeOldSegments(true)
-    return isDone
   }
 
   /** Returns the logs that are due for a compaction, the log with the highest dirty ratio first. */

@@ -6,13 +6,13 @@ import {
 } from '../../../protocol/checkpoint/meta-properties.ts'
 import { encodeOffsetCheckpoint, withChecksum } from '../../../protocol/checkpoint/offset-checkpoint.ts'
 import { DecodeError } from '../../../protocol/errors.ts'
-import { type Disk, DiskError, type Lock } from '../../base/disk.ts'
+import { type Disk, DiskError, type Lock, unless } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { Logger } from '../../base/logger.ts'
 import { readLimited } from '../../base/read-limited.ts'
 import { replaceFileAsync, writeInPlace } from '../../base/replace-file.ts'
 import { partitionDirName, type TopicPartition } from '../file-names.ts'
-import { readOrDamage } from '../files/bad-blocks.ts'
+import { isUndecodable, readOrDamage } from '../files/bad-blocks.ts'
 import { CHECKPOINTS, type Checkpoint, StoredDir } from './stored-dir.ts'
 
 export const LOCK_FILE = '.lock'
@@ -37,8 +37,6 @@ export function storedIdentity(disk: Disk, dir: string): MetaProperties | undefi
  * directory is locked from construction until `release` is called.
  */
 export class LogDir extends StoredDir {
-  readonly #disk: Disk
-  readonly #logger: Logger
   readonly #lock: Lock
   /**
    * Maps each checkpoint file to the content last written to it, so that a write that would change nothing can be
@@ -70,8 +68,6 @@ export class LogDir extends StoredDir {
    */
   constructor(disk: Disk, dir: string, logger: Logger) {
     super(disk, dir, logger)
-    this.#disk = disk
-    this.#logger = logger
     disk.makeDir(dir)
     this.#lock = disk.lock(fileIn(dir, LOCK_FILE))
     try {
@@ -87,9 +83,9 @@ export class LogDir extends StoredDir {
 
   #readMeta(): MetaProperties | undefined {
     const file = fileIn(this.path, META_FILE)
-    if (!this.#disk.exists(file)) return undefined
+    if (!this.disk.exists(file)) return undefined
     try {
-      const meta = decodeMetaProperties(readLimited(this.#disk, file))
+      const meta = decodeMetaProperties(readLimited(this.disk, file))
       // Treat an empty meta.properties as missing, because a power failure can leave a new file empty.
       return meta.clusterId === null && meta.nodeId === null ? undefined : meta
     } catch (error) {
@@ -104,7 +100,7 @@ export class LogDir extends StoredDir {
    * @throws DiskError ENOENT if the directory has been removed, moved, replaced or cleaned out
    */
   ensureInPlace(): void {
-    if (this.#lock.isLost?.() || (this.meta && this.#disk.stat(fileIn(this.path, META_FILE)) === undefined))
+    if (this.#lock.isLost?.() || (this.meta && this.disk.stat(fileIn(this.path, META_FILE)) === undefined))
       throw new DiskError('ENOENT', `${this.path} has lost its ${LOCK_FILE} or its ${META_FILE}`)
   }
 
@@ -117,17 +113,14 @@ export class LogDir extends StoredDir {
    * upper-case name, so it works only once that file exists.
    */
   get ignoresCase(): boolean {
-    return this.#disk.exists(fileIn(this.path, META_FILE.toUpperCase()))
+    return this.disk.exists(fileIn(this.path, META_FILE.toUpperCase()))
   }
 
   #readBrokerEpoch(marker: string): bigint | undefined {
-    try {
-      const epoch = decodeCleanShutdown(readOrDamage(this.#disk, marker).toString())
+    return unless(isUndecodable, undefined, () => {
+      const epoch = decodeCleanShutdown(readOrDamage(this.disk, marker).toString())
       return epoch >= 0n ? epoch : undefined
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error
-      return undefined
-    }
+    })
   }
 
   /**
@@ -136,8 +129,8 @@ export class LogDir extends StoredDir {
   writeMeta(meta: MetaProperties, nowMs: number): void {
     const file = fileIn(this.path, META_FILE)
     const text = encodeMetaProperties(meta, nowMs)
-    if (this.#disk.exists(file)) this.#disk.replaceFile(file, text, { sync: true })
-    else writeInPlace(this.#disk, file, Buffer.from(text))
+    if (this.disk.exists(file)) this.disk.replaceFile(file, text, { sync: true })
+    else writeInPlace(this.disk, file, Buffer.from(text))
     this.meta = meta
   }
 
@@ -147,23 +140,23 @@ export class LogDir extends StoredDir {
    * passed.
    */
   async removeCleanShutdownMarker(): Promise<void> {
-    this.#disk.remove(fileIn(this.path, CLEAN_SHUTDOWN_FILE))
-    await this.#disk.syncDirAsync(this.path)
+    this.disk.remove(fileIn(this.path, CLEAN_SHUTDOWN_FILE))
+    await this.disk.syncDirAsync(this.path)
   }
 
   async syncMeta(): Promise<void> {
-    const file = this.#disk.open(fileIn(this.path, META_FILE))
+    const file = this.disk.open(fileIn(this.path, META_FILE))
     try {
       await file.syncAsync()
     } finally {
       file.close()
     }
-    await this.#disk.syncDirAsync(this.path)
+    await this.disk.syncDirAsync(this.path)
   }
 
   /** Returns the names of all subdirectories. */
   partitionDirs(): string[] {
-    return this.#disk
+    return this.disk
       .list(this.path)
       .filter((entry) => entry.isDirectory)
       .map((entry) => entry.name)
@@ -193,8 +186,8 @@ export class LogDir extends StoredDir {
     const write = { checkpoint, offsets: offsetsOf(entries) }
     const isWanted = () => this.#inFlight === write
     this.#inFlight = write
-    await replaceFileAsync(this.#disk, () => file, text, isWanted)
-    await this.#disk.syncDirAsync(this.path)
+    await replaceFileAsync(this.disk, () => file, text, isWanted)
+    await this.disk.syncDirAsync(this.path)
     if (!isWanted()) return
     this.#inFlight = undefined
     this.#written.set(checkpoint, entries)
@@ -207,7 +200,7 @@ export class LogDir extends StoredDir {
    */
   writeCheckpointNow(checkpoint: Checkpoint, entries: readonly CheckpointEntry[]): void {
     const text = encodeOffsetCheckpoint(withChecksum(entries))
-    this.#disk.replaceFile(fileIn(this.path, CHECKPOINTS[checkpoint]), text, { sync: true })
+    this.disk.replaceFile(fileIn(this.path, CHECKPOINTS[checkpoint]), text, { sync: true })
     if (this.#inFlight?.checkpoint === checkpoint) this.#inFlight = undefined
     this.#written.set(checkpoint, entries)
     this.stored.set(checkpoint, offsetsOf(entries))
@@ -225,7 +218,7 @@ export class LogDir extends StoredDir {
 
   /** Writes the clean shutdown marker. Nothing may be written in the directory afterwards. */
   writeCleanShutdownMarker(brokerEpoch: bigint): void {
-    this.#disk.replaceFile(fileIn(this.path, CLEAN_SHUTDOWN_FILE), encodeCleanShutdown(brokerEpoch), { sync: true })
+    this.disk.replaceFile(fileIn(this.path, CLEAN_SHUTDOWN_FILE), encodeCleanShutdown(brokerEpoch), { sync: true })
   }
 
   release(): void {
@@ -234,7 +227,7 @@ export class LogDir extends StoredDir {
       this.#lock.release()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#logger.warn('cannot release the lock of a log directory', { dir: this.path, reason: error.message })
+      this.logger.warn('cannot release the lock of a log directory', { dir: this.path, reason: error.message })
     }
   }
 }

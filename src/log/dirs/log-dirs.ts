@@ -278,12 +278,7 @@ export class LogDirs {
 
   #space(dir: LogDir | UnopenedDir): { totalBytes: number; usableBytes: number } {
     const unknown = { totalBytes: -1, usableBytes: -1 }
-    try {
-      return dir.isOnline ? this.#environment.disk.space(dir.path) : unknown
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      return unknown
-    }
+    return unlessFailed(unknown, () => (dir.isOnline ? this.#environment.disk.space(dir.path) : unknown))
   }
 
   /** Ids of the directories that get no new replicas (KIP-1066). */

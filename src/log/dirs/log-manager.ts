@@ -1,6 +1,6 @@
 import type { NodeMemory } from '../../base/budgets/node-memory.ts'
 import { defaultsFromSynonyms } from '../../base/config.ts'
-import { DiskError } from '../../base/disk.ts'
+import { type DiskError, onDiskError } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { GatheredLines } from '../../base/gathered-lines.ts'
 import type { Logger } from '../../base/logger.ts'
@@ -15,14 +15,16 @@ import { createLogEnvironment, type LogEnvironment } from '../shared/environment
 import { readSegmentEnds, type SegmentEnds } from '../shared/own-segments.ts'
 import type { Volumes } from '../shared/space/volumes.ts'
 import { TAIL_IDLE_MS } from '../shared/tail.ts'
+import { ignoreFailedFlush } from '../state/flusher.ts'
 import { type TopicConfig, topicConfig } from '../topic-config.ts'
 import { Checkpoints } from './checkpoints.ts'
 import { closeLogs } from './close-logs.ts'
 import { DirLimit } from './dir-limit.ts'
 import { FoundLogs } from './found-logs.ts'
 import { removeIfEmpty } from './holds-logs.ts'
+import type { Host } from './host.ts'
 import { LogCleaner } from './log-cleaner.ts'
-import { LogCreator } from './log-creator.ts'
+import { createLog } from './log-creator.ts'
 import type { LogDir } from './log-dir.ts'
 import { type DirInfo, type DirUsage, type Identity, LogDirs } from './log-dirs.ts'
 import { LogMoves } from './log-moves.ts'
@@ -77,7 +79,7 @@ export class LogManager {
   readonly #lines: GatheredLines
   readonly #dirs: LogDirs
   readonly #table = new LogTable()
-  readonly #creator: LogCreator
+  readonly #host: Host
   readonly moves: LogMoves
   readonly found: FoundLogs
   readonly #dirFailureListeners: ((dir: string, error: DiskError) => void)[] = []
@@ -167,7 +169,7 @@ export class LogManager {
       isMoving: (log) => this.#table.futures.has(partitionDirName(log)),
       onCompacted: () => this.checkpoints.writeIfRoom('compaction'),
     })
-    const host = {
+    this.#host = {
       environment: this.environment,
       checkpoints: this.checkpoints,
       logger: options.logger,
@@ -176,16 +178,7 @@ export class LogManager {
       dirOf: (log: Log) => this.dirOf(log),
       guardDir: (dir: string, action: () => void) => this.#guardDir(dir, action),
       failDir: (dir: string, error: DiskError) => this.failDir(dir, error),
-    }
-    this.#creator = new LogCreator({
-      ...host,
-      ignoresCase: () => this.ignoresCase,
       logOptions: (dir) => this.#logOptions(dir),
-    })
-    this.moves = new LogMoves({ ...host, creator: this.#creator })
-    this.found = new FoundLogs({
-      ...host,
-      creator: this.#creator,
       config: options.config,
       dirs: this.#dirs,
       strays: this.strays,
@@ -196,7 +189,9 @@ export class LogManager {
         return this.#producerExpirationMs
       },
       retire: (log, kind) => this.#retire(log, kind),
-    })
+    }
+    this.moves = new LogMoves(this.#host)
+    this.found = new FoundLogs(this.#host)
   }
 
   /**
@@ -321,7 +316,7 @@ export class LogManager {
     // A crash can leave the empty folder of a new log, and Apache Kafka refuses a partition in two directories.
     for (const { path: other } of this.#dirs.online)
       if (other !== dir.path) removeIfEmpty(this.environment.disk, fileIn(other, name))
-    const log = this.#creator.create(fileIn(dir.path, name), { topic, partition, topicId, config })
+    const log = createLog(this.#host, fileIn(dir.path, name), { topic, partition, topicId, config })
     const former = this.found.formerOffsets(name, topicId)
     if (former?.end) this.#guardDir(log.dir, () => log.damage.losses.expect(former))
     this.#table.addNew(log)
@@ -435,12 +430,7 @@ export class LogManager {
   }
 
   #guardDir(dir: string, action: () => void): void {
-    try {
-      action()
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      this.failDir(dir, error)
-    }
+    onDiskError(action, (error) => this.failDir(dir, error))
   }
 
   // The following methods schedule and run the periodic tasks.
@@ -486,9 +476,7 @@ export class LogManager {
     const nowMs = this.environment.clock.wallMs()
     for (const log of this.#table.every()) {
       if (log.failure !== undefined || !log.isFlushDue(nowMs)) continue
-      log.flush().catch(() => {
-        // The error can be ignored here: the log has already reported the error, and the log directory is offline.
-      })
+      log.flush().catch(ignoreFailedFlush)
     }
   }
 

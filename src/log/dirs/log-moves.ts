@@ -1,34 +1,18 @@
 import path from 'node:path'
 import { DiskError } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
-import type { Logger } from '../../base/logger.ts'
 import { futureDirName, partitionDirName } from '../file-names.ts'
 import type { Log } from '../log.ts'
-import type { LogEnvironment } from '../shared/environment.ts'
-import type { Checkpoints } from './checkpoints.ts'
-import type { LogCreator } from './log-creator.ts'
-import type { DirInfo } from './log-dirs.ts'
+import type { Host } from './host.ts'
+import { createLog, ensureNameFree } from './log-creator.ts'
 import type { LogTable } from './log-table.ts'
-import { type RetiredLogs, whenNotBusy } from './retired-logs.ts'
+import { whenNotBusy } from './retired-logs.ts'
 
 /**
  * AlterReplicaLogDirs can choose a log directory for a replica that does not exist yet. The broker remembers up to this
  * many of these choices, and forgets the oldest first.
  */
 const MAX_REQUESTED_DIRS = 100_000
-
-/** The parts of the log manager that `LogMoves` needs. */
-interface Host {
-  readonly environment: LogEnvironment
-  readonly checkpoints: Checkpoints
-  readonly logger: Logger
-  readonly table: LogTable
-  readonly creator: LogCreator
-  readonly retired: RetiredLogs
-  dirOf(log: Log): DirInfo | undefined
-  guardDir(dir: string, action: () => void): void
-  failDir(dir: string, error: DiskError): void
-}
 
 /** Begins and completes the moves of logs between log directories (KIP-113). `FutureReplica` copies the records. */
 export class LogMoves {
@@ -70,7 +54,7 @@ export class LogMoves {
   createFuture(current: Log, dir: string): Log {
     const { topic, partition, topicId, config } = current
     const name = futureDirName(current, this.#host.environment.random.bytes(16).toString('hex'))
-    const log = this.#host.creator.create(fileIn(dir, name), { topic, partition, topicId, config })
+    const log = createLog(this.#host, fileIn(dir, name), { topic, partition, topicId, config })
     this.#table.futures.set(partitionDirName(log), log)
     current.compaction.cancel()
     this.#table.forgetCounts()
@@ -90,7 +74,7 @@ export class LogMoves {
     const [current, future] = [this.#table.current.get(name)!, this.#table.futures.get(name)!]
     const home = current.dir
     const target = fileIn(path.dirname(future.dir), name)
-    this.#host.creator.ensureNameFree(target, { isRenamed: true })
+    ensureNameFree(this.#host, target, { isRenamed: true })
     future.inherit(current)
     current.relocate(this.#host.retired.pathFor(current, 'moved'))
     try {

@@ -24,7 +24,11 @@ export class LogTable {
   }
 
   get countsByDir(): ReadonlyMap<string, number> {
-    this.#counts ??= this.#countByDir()
+    this.#counts ??= new Map(
+      Map.groupBy(this.every(), (log) => log.parentDir)
+        .entries()
+        .map(([dir, logs]) => [dir, logs.length]),
+    )
     return this.#counts
   }
 
@@ -35,14 +39,5 @@ export class LogTable {
 
   forgetCounts(): void {
     this.#counts = undefined
-  }
-
-  #countByDir(): Map<string, number> {
-    const counts = new Map<string, number>()
-    for (const log of this.every()) {
-      const dir = log.parentDir
-      counts.set(dir, (counts.get(dir) ?? 0) + 1)
-    }
-    return counts
   }
 }

@@ -1,4 +1,4 @@
-import { DiskError, type DiskFile, REPLACED } from '../../base/disk.ts'
+import { DiskError, type DiskFile, REPLACED, withFile } from '../../base/disk.ts'
 import type { Log } from '../log.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { LogEnvironment } from '../shared/environment.ts'
@@ -16,7 +16,7 @@ export class ReplacedFiles {
   readonly #logs: () => IterableIterator<Log>
   /** The logs with records that are newer than their last check, those that have waited longest first. */
   readonly #written = new Set<Log>()
-  #round: Iterator<Log> | undefined
+  #round: Iterator<Log, undefined> | undefined
 
   constructor(environment: LogEnvironment, logs: () => IterableIterator<Log>) {
     this.#environment = environment
@@ -46,9 +46,12 @@ export class ReplacedFiles {
 
   /** Logs that take writes have turns of their own, since only they can lose more. */
   #due(): Set<Log> {
-    const due = new Set(take(this.#written.values(), LOGS_PER_CHECK))
+    const due = new Set(this.#written.values().take(LOGS_PER_CHECK))
     this.#round ??= this.#logs()
-    const others = take(this.#round, LOGS_PER_CHECK)
+    // `take` would close the iterator.
+    const others = Array.from({ length: LOGS_PER_CHECK }, () => this.#round!.next().value).filter(
+      (log) => log !== undefined,
+    )
     if (others.length < LOGS_PER_CHECK) this.#round = undefined
     for (const log of others) if (log.segments.at(-1)?.sizeBytes) due.add(log)
     return due
@@ -82,27 +85,14 @@ export class ReplacedFiles {
   #isCopiedAtPath(open: DiskFile, { path, writtenBytes }: Segment): boolean {
     const { disk } = this.#environment
     if ((disk.stat(path)?.size ?? 0) < writtenBytes) return false
-    const named = disk.open(path, { readOnly: true })
-    try {
+    return withFile(disk.open(path, { readOnly: true }), (named) => {
       for (let at = 0; at < writtenBytes; at += COMPARE_BYTES) {
         const length = Math.min(COMPARE_BYTES, writtenBytes - at)
         if (!partOf(open, at, length).equals(partOf(named, at, length))) return false
       }
       return true
-    } finally {
-      named.close()
-    }
+    })
   }
-}
-
-function take<T>(iterator: Iterator<T>, count: number): T[] {
-  const taken: T[] = []
-  while (taken.length < count) {
-    const next = iterator.next()
-    if (next.done) break
-    taken.push(next.value)
-  }
-  return taken
 }
 
 function partOf(file: DiskFile, position: number, length: number): Buffer {

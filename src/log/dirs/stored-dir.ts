@@ -1,11 +1,11 @@
 import { MAX_CHECKPOINT_LINES } from '../../../protocol/checkpoint/checkpoint-lines.ts'
 import { decodeOffsetCheckpoint, hasChecksum } from '../../../protocol/checkpoint/offset-checkpoint.ts'
 import { DecodeError } from '../../../protocol/errors.ts'
-import { type Disk, isUnreadable } from '../../base/disk.ts'
+import { type Disk, isUnreadable, unless } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { Logger } from '../../base/logger.ts'
 import { partitionDirName } from '../file-names.ts'
-import { readOrDamage } from '../files/bad-blocks.ts'
+import { isUndecodable, readOrDamage } from '../files/bad-blocks.ts'
 
 /** Offset checkpoint files of a log directory. */
 export const CHECKPOINTS = {
@@ -21,20 +21,22 @@ export type Checkpoint = keyof typeof CHECKPOINTS
 /** Enough for 100,000 partitions with the longest names, and two entries for each. */
 export const MAX_CHECKPOINT_BYTES = 64 * 1024 ** 2
 
+const isLost = (error: unknown): boolean => isUndecodable(error) || isUnreadable(error)
+
 /** Reads the checkpoint files of a log directory. It takes no lock, and changes nothing. */
 export class StoredDir {
   readonly path: string
   /** Maps each checkpoint file to the offsets in it. The inner map is keyed by `topic-partition`. */
   protected readonly stored = new Map<Checkpoint, ReadonlyMap<string, number>>()
-  readonly #disk: Disk
-  readonly #logger: Logger
+  protected readonly disk: Disk
+  protected readonly logger: Logger
   readonly #intact = new Set<Checkpoint>()
   readonly #fromOthers = new Set<Checkpoint>()
 
   constructor(disk: Disk, dir: string, logger: Logger) {
     this.path = dir
-    this.#disk = disk
-    this.#logger = logger
+    this.disk = disk
+    this.logger = logger
   }
 
   /**
@@ -46,28 +48,25 @@ export class StoredDir {
     const file = fileIn(this.path, CHECKPOINTS[checkpoint])
     const offsets = new Map<string, number>()
     this.stored.set(checkpoint, offsets)
-    if (!this.#disk.exists(file)) return offsets
+    if (!this.disk.exists(file)) return offsets
     try {
-      const text = readOrDamage(this.#disk, file, MAX_CHECKPOINT_BYTES).toString()
+      const text = readOrDamage(this.disk, file, MAX_CHECKPOINT_BYTES).toString()
       for (const entry of decodeOffsetCheckpoint(text)) offsets.set(partitionDirName(entry), entry.offset)
       if (text !== '') this.#intact.add(checkpoint)
       if (offsets.size > 0 && !hasChecksum(text)) this.#fromOthers.add(checkpoint)
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
-      this.#logger.warn('cannot read a checkpoint file; treating it as empty', { file, reason: error.message })
+      this.logger.warn('cannot read a checkpoint file; treating it as empty', { file, reason: error.message })
     }
     return offsets
   }
 
   /** Returns the lines of a checkpoint file, whatever its checksum says. */
   linesOf(checkpoint: Checkpoint): string[] {
-    try {
+    return unless(isLost, [], () => {
       const file = fileIn(this.path, CHECKPOINTS[checkpoint])
-      return readOrDamage(this.#disk, file, MAX_CHECKPOINT_BYTES).toString().split('\n', MAX_CHECKPOINT_LINES)
-    } catch (error) {
-      if (!(error instanceof DecodeError || isUnreadable(error))) throw error
-      return []
-    }
+      return readOrDamage(this.disk, file, MAX_CHECKPOINT_BYTES).toString().split('\n', MAX_CHECKPOINT_LINES)
+    })
   }
 
   /** Returns whether `readCheckpoint` found the file present and undamaged. */

@@ -1,10 +1,9 @@
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
-import { type Disk, DiskError } from '../../base/disk.ts'
+import type { Disk } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
-import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import { parseDirName, partitionDirName } from '../file-names.ts'
-import { Log, type LogOptions } from '../log.ts'
+import type { LogOptions } from '../log.ts'
 import type { LogEnvironment } from '../shared/environment.ts'
 import type { LogFacts } from '../state/load/log-facts.ts'
 import { isLogFolder } from './holds-logs.ts'
@@ -21,13 +20,9 @@ export const KAFKA_TIERING_DIR = 'remote-log-index-cache'
  * because the Raft layer loads it.
  */
 const FOREIGN_DIRS = new Set(['__cluster_metadata-0', KAFKA_TIERING_DIR, 'lost+found'])
-/** If the logs take a long time to load, a progress message is logged at this interval. */
-const STILL_LOADING_MS = 1000
 
-export interface StoredLogsOptions {
+export interface FindOptions {
   readonly environment: LogEnvironment
-  /** How many logs are loaded at the same time in each log directory (`num.recovery.threads.per.data.dir`). */
-  readonly logsAtATime: number
   /** Whether to leave alone what a user has put into a data directory, such as `.git`. */
   readonly toleratesOtherDirs?: boolean
   /**
@@ -35,72 +30,13 @@ export interface StoredLogsOptions {
    * loader reads those three from the log's directory.
    */
   optionsOf(dir: string): Omit<LogOptions, 'topic' | 'partition' | 'topicId'>
-  /** Asked before each log is loaded. */
-  producerExpirationMs(): number
-  /** Called before the first log is loaded. */
-  onCounted?(logs: number): void
-  onLoaded(log: Log): void
   /** Called if a log had records at the last clean shutdown, and may be missing now. */
   onMissing(): void
   /** Called for a log of this topic id whose directory is gone. It has had no committed records outside of `former`. */
-  onGone(name: string, topicId: string, former: Offsets): void
+  onGone?(name: string, topicId: string, former: Offsets): void
   /** Called for each leftover directory of a log that was deleted before the broker restarted. */
   onDeleted(dir: string): void
-  onFailure(dir: LogDir, error: DiskError): void
 }
-
-/**
- * Loads the logs in the log directories, several at a time, and reports the progress if loading takes long.
- *
- * @throws LogDirError if the content of a directory is not valid
- */
-export async function loadStoredLogs(dirs: readonly LogDir[], options: StoredLogsOptions): Promise<void> {
-  const { disk, timers, logger } = options.environment
-  const failed = (dir: LogDir, error: unknown): undefined => {
-    if (!(error instanceof DiskError)) throw error
-    options.onFailure(dir, error)
-  }
-  const inDir = <T>(dir: LogDir, look: () => T): T | undefined => {
-    try {
-      return dir.isOnline ? look() : undefined
-    } catch (error) {
-      return failed(dir, error)
-    }
-  }
-  const hadTiering = dirs.some((dir) => inDir(dir, () => disk.exists(fileIn(dir.path, KAFKA_TIERING_DIR))))
-  const stored = dirs.map((dir) => ({ dir, logs: inDir(dir, () => findLogs(dir, options, hadTiering)) ?? [] }))
-  const count = stored.reduce((sum, { logs }) => sum + logs.length, 0)
-  options.onCounted?.(count)
-  let loaded = 0
-  let refusal: { error: unknown } | undefined
-  const loadSome = async (dir: LogDir, logs: LogOptions[]): Promise<void> => {
-    for (let next = logs.shift(); next !== undefined && dir.isOnline && refusal === undefined; next = logs.shift()) {
-      try {
-        const producerIdExpirationMs = options.producerExpirationMs()
-        const log = await Log.openAsync({ ...next, producerIdExpirationMs }).catch((error: unknown) =>
-          failed(dir, error),
-        )
-        if (log && dir.isOnline) options.onLoaded(log)
-        else log?.abandon()
-      } catch (error) {
-        // Save the error, and throw it only after the other logs have finished loading. Otherwise a log could still be
-        // opened after broker startup has failed.
-        refusal ??= { error }
-      }
-      loaded++
-    }
-  }
-  const waiting = new Scheduler(timers).every(STILL_LOADING_MS, () =>
-    logger.info('still loading logs', { loaded, of: count }),
-  )
-  const length = options.logsAtATime
-  await Promise.all(stored.flatMap(({ dir, logs }) => Array.from({ length }, () => loadSome(dir, logs))))
-  waiting.cancel()
-  if (refusal !== undefined) throw refusal.error
-}
-
-type FindOptions = Pick<StoredLogsOptions, 'environment' | 'optionsOf' | 'onMissing' | 'onDeleted'> &
-  Partial<Pick<StoredLogsOptions, 'onGone' | 'toleratesOtherDirs'>>
 
 /** Finds the partition logs in a log directory. Returns, for each log, the options needed to open it. */
 export function findLogs(dir: LogDir, options: FindOptions, hadTiering = false): LogOptions[] {

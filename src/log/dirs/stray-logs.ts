@@ -1,5 +1,5 @@
 import type { Offsets } from '../../../protocol/offsets.ts'
-import { type Disk, unlessFailed } from '../../base/disk.ts'
+import { type Disk, unlessFailed, withFile } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { silentLogger } from '../../base/logger.ts'
 import { LOG_SUFFIX, PARTITION_METADATA_FILE, parseDirName, segmentFile, type TopicPartition } from '../file-names.ts'
@@ -59,17 +59,14 @@ export class StrayLogs {
   endOf({ dir, bases }: Stray): { offset: number; epoch: number } {
     const end = { offset: bases.at(-1)!, epoch: -1 }
     unlessFailed(undefined, () => {
-      const file = this.#disk.open(segmentFile(dir, end.offset, LOG_SUFFIX), { readOnly: true })
-      try {
+      withFile(this.#disk.open(segmentFile(dir, end.offset, LOG_SUFFIX), { readOnly: true }), (file) => {
         const reading = eachBatch(0, file.size(), (batch) => {
           if (!batch.verifyCrc()) return false
           Object.assign(end, { offset: batch.nextOffset, epoch: batch.partitionLeaderEpoch })
           return true
         })
         runSync(file, reading)
-      } finally {
-        file.close()
-      }
+      })
     })
     return end
   }

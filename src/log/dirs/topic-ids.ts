@@ -97,8 +97,9 @@ export class TopicIdRepair {
   }
 
   #recordedId(log: Log, dir: LogDir): string | undefined {
-    if (!this.#recorded.has(dir)) this.#recorded.set(dir, recordedTopicIds(dir.linesOf('topicId')))
-    return this.#recorded.get(dir)!.get(partitionDirName(log))
+    return this.#recorded
+      .getOrInsertComputed(dir, () => recordedTopicIds(dir.linesOf('topicId')))
+      .get(partitionDirName(log))
   }
 
   #write(log: Log, topicId: string): void {

@@ -1,5 +1,6 @@
 import { DecodeError } from '../../../protocol/errors.ts'
 import { type Disk, DiskError, type DiskFile } from '../../base/disk.ts'
+import { ForwardingFile } from '../../base/forwarding-file.ts'
 import { readLimited } from '../../base/read-limited.ts'
 
 /** The unit in which a disk fails to read. */
@@ -10,6 +11,8 @@ const MAX_BAD_BLOCKS = 64
 const UNREAD_BYTE = 0xa5
 
 export const isBadBlock = (error: unknown): error is DiskError => error instanceof DiskError && error.code === 'EIO'
+
+export const isUndecodable = (error: unknown): error is DecodeError => error instanceof DecodeError
 
 /** Reads a file that the node can do without. @throws DecodeError for a bad block, as for any other damage */
 export function readOrDamage(disk: Disk, path: string, maxBytes?: number): Buffer {
@@ -24,33 +27,34 @@ export function readOrDamage(disk: Disk, path: string, maxBytes?: number): Buffe
  * A segment file whose bad blocks read as bytes that are no batch. They are then repaired like any other damage, and
  * cost no log directory. A block that has failed twice is not tried again while the file is open.
  */
-export class SalvagingFile implements DiskFile {
-  readonly path: string
-  readonly underlying: DiskFile
-  readonly #file: DiskFile
+export class SalvagingFile extends ForwardingFile {
+  readonly #underlying: DiskFile
   readonly #badOfDisk: Set<string>
   readonly #maxBad: number
   #bad: Set<number> | undefined
 
   /** `badOfDisk` collects the bad blocks of all files that share the limit. */
   constructor(file: DiskFile, badOfDisk = new Set<string>(), maxBad = MAX_BAD_BLOCKS) {
+    super(file)
     this.#maxBad = maxBad
     this.#badOfDisk = badOfDisk
-    this.#file = file
-    this.path = file.path
-    this.underlying = file.underlying
+    this.#underlying = file.underlying
   }
 
-  read(position: number, into: Uint8Array): number {
+  override get underlying(): DiskFile {
+    return this.#underlying
+  }
+
+  override read(position: number, into: Uint8Array): number {
     try {
-      if (!this.#touchesBad(position, into)) return this.#file.read(position, into)
+      if (!this.#touchesBad(position, into)) return super.read(position, into)
     } catch (error) {
       if (!isBadBlock(error)) throw error
     }
     let bytes = 0
     for (const [at, block] of this.#blocks(position, into)) {
       try {
-        bytes += this.#touchesBad(at, block) ? block.fill(UNREAD_BYTE).length : this.#file.read(at, block)
+        bytes += this.#touchesBad(at, block) ? block.fill(UNREAD_BYTE).length : super.read(at, block)
       } catch (error) {
         bytes += this.#giveUp(at, block, error)
       }
@@ -58,16 +62,16 @@ export class SalvagingFile implements DiskFile {
     return bytes
   }
 
-  async readAsync(position: number, into: Uint8Array): Promise<number> {
+  override async readAsync(position: number, into: Uint8Array): Promise<number> {
     try {
-      if (!this.#touchesBad(position, into)) return await this.#file.readAsync(position, into)
+      if (!this.#touchesBad(position, into)) return await super.readAsync(position, into)
     } catch (error) {
       if (!isBadBlock(error)) throw error
     }
     let bytes = 0
     for (const [at, block] of this.#blocks(position, into)) {
       if (this.#touchesBad(at, block)) bytes += block.fill(UNREAD_BYTE).length
-      else bytes += await this.#file.readAsync(at, block).catch((error: unknown) => this.#giveUp(at, block, error))
+      else bytes += await super.readAsync(at, block).catch((error: unknown) => this.#giveUp(at, block, error))
     }
     return bytes
   }
@@ -95,30 +99,14 @@ export class SalvagingFile implements DiskFile {
     return block.fill(UNREAD_BYTE).length
   }
 
-  size(): number {
-    return this.#file.size()
-  }
-
-  write(position: number, buffers: readonly Uint8Array[]): void {
+  override write(position: number, buffers: readonly Uint8Array[]): void {
     this.#bad?.delete(blockOf(position))
-    this.#file.write(position, buffers)
+    super.write(position, buffers)
   }
 
-  truncate(size: number): void {
+  override truncate(size: number): void {
     this.#bad = undefined
-    this.#file.truncate(size)
-  }
-
-  sync(): void {
-    this.#file.sync()
-  }
-
-  syncAsync(): Promise<void> {
-    return this.#file.syncAsync()
-  }
-
-  close(): void {
-    this.#file.close()
+    super.truncate(size)
   }
 }
 

@@ -1,18 +1,13 @@
 // A kill between a cut and its sync leaves a cut that a later power failure can undo, beside newer checkpoints. So an empty
 // file stands for the cut until it is synced. The file needs no sync, and every program removes it at its start.
-import { type Disk, isDiskFull } from '../../base/disk.ts'
+import { createIfRoom, type Disk, syncFileNow } from '../../base/disk.ts'
 import { DELETED_SUFFIX, LOG_SUFFIX, segmentFile } from '../file-names.ts'
-import { syncFileNow } from './disk-work.ts'
 
 export const CUT_MARK_SUFFIX: string = `.unsynced-cut${DELETED_SUFFIX}`
 
 /** A full disk gets no mark, since the cut may be what makes room. */
 export function markCut(disk: Disk, dir: string): void {
-  try {
-    disk.open(segmentFile(dir, 0, CUT_MARK_SUFFIX), { create: true }).close()
-  } catch (error) {
-    if (!isDiskFull(error)) throw error
-  }
+  createIfRoom(disk, segmentFile(dir, 0, CUT_MARK_SUFFIX))
 }
 
 export const unmarkCut = (disk: Disk, dir: string): void => disk.remove(segmentFile(dir, 0, CUT_MARK_SUFFIX))

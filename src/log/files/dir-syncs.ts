@@ -27,16 +27,11 @@ export class DirSyncs {
     if ((this.#completed.get(dir) ?? 0) > mark) return Promise.resolve()
     const running = this.#running.get(dir)
     if (running === undefined) return this.#start(dir)
-    let next = this.#next.get(dir)
-    if (next === undefined) {
-      const start = () => {
-        this.#next.delete(dir)
-        return this.#start(dir)
-      }
-      next = running.then(start, start)
-      this.#next.set(dir, next)
+    const start = () => {
+      this.#next.delete(dir)
+      return this.#start(dir)
     }
-    return next
+    return this.#next.getOrInsertComputed(dir, () => running.then(start, start))
   }
 
   #start(dir: string): Promise<void> {

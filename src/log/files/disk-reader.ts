@@ -94,17 +94,6 @@ export function* inFile<T>(path: string, reading: Reading<T>): FilesReading<T> {
   return step.value
 }
 
-export function runFilesSync<T>(files: OpenFiles, reading: FilesReading<T>): T {
-  let step = reading.next()
-  while (!step.done) {
-    const { path, position } = step.value
-    const into = bufferFor(step.value)
-    const length = files.use(path, (file) => file.read(position, into))
-    step = reading.next(into.subarray(0, length))
-  }
-  return step.value
-}
-
 export async function runFilesAsync<T>(files: OpenFiles, reading: FilesReading<T>): Promise<T> {
   let step = reading.next()
   while (!step.done) {

@@ -90,6 +90,8 @@ export function runAtOnce<T>(work: DiskWork<T>): T {
   return step.value
 }
 
+export const runFilesSync = <T>(files: OpenFiles, reading: FilesReading<T>): T => runAtOnce(reads(files, reading))
+
 interface WorkConditions {
   /** The work is given up as soon as this returns false. Any change since `lastStep` was made by something else. */
   isWanted?(lastStep: Mark): boolean
@@ -193,12 +195,3 @@ export class DiskWorker {
 }
 
 const mayGoOn = (job: Job): boolean => job.isWanted?.(job.lastStep) !== false
-
-export function syncFileNow(disk: Disk, path: string): void {
-  const file = disk.open(path)
-  try {
-    file.sync()
-  } finally {
-    file.close()
-  }
-}

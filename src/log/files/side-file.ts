@@ -1,5 +1,5 @@
 import { DecodeError } from '../../../protocol/errors.ts'
-import { type Disk, DiskError, isDiskFull } from '../../base/disk.ts'
+import { type Disk, isDiskFull, unlessFailed } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { replaceFileAsync, writeInPlace } from '../../base/replace-file.ts'
 import type { SideFileKind } from '../file-names.ts'
@@ -15,12 +15,7 @@ export interface LogHome {
 
 /** Reads a file that another process writes and removes. Returns undefined if it is missing, damaged or unreadable. */
 export function peekSideFile<T>(disk: Disk, dir: string, kind: SideFileKind<T>): T | undefined {
-  try {
-    return new SideFile({ disk, dir, isClosed: false }, kind).read(new Set([kind.name]))
-  } catch (error) {
-    if (!(error instanceof DiskError)) throw error
-    return undefined
-  }
+  return unlessFailed(undefined, () => new SideFile({ disk, dir, isClosed: false }, kind).read(new Set([kind.name])))
 }
 
 /** Reads and replaces one of the small files beside the segments of a log. To save `undefined` removes the file. */

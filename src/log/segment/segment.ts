@@ -262,8 +262,7 @@ export class Segment {
   append(batch: BatchView, indexIntervalBytes: number): number {
     const position = this.sizeBytes
     this.openIndexes()
-    if (position === 0) this.#firstTimestamp = batch.maxTimestamp
-    this.#index(batch, position, indexIntervalBytes)
+    this.index(batch, position, indexIntervalBytes)
     this.sizeBytes += batch.sizeInBytes
     return position
   }
@@ -272,7 +271,8 @@ export class Segment {
    * Adds an index entry if more than `indexIntervalBytes` have been appended since the previous entry. The same rule is
    * used when appending and during recovery.
    */
-  #index(batch: BatchView, position: number, indexIntervalBytes: number): void {
+  index(batch: BatchView, position: number, indexIntervalBytes: number): void {
+    if (position === 0) this.#firstTimestamp = batch.maxTimestamp
     if (batch.maxTimestamp > this.maxTimestamp.timestamp) {
       this.#max = { timestamp: batch.maxTimestamp, offset: batch.lastOffset }
       this.age.isMaxConfirmed = true
@@ -297,11 +297,6 @@ export class Segment {
     this.#firstTimestamp = undefined
     this.readMarks.clear()
     this.verified.clear()
-  }
-
-  recoverBatch(batch: BatchView, position: number, indexIntervalBytes: number): void {
-    if (position === 0) this.#firstTimestamp = batch.maxTimestamp
-    this.#index(batch, position, indexIntervalBytes)
   }
 
   /**

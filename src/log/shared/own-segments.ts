@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { crc32c } from '../../../protocol/checksum.ts'
 import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
-import { type Disk, DiskError, type DiskFile, unlessFailed } from '../../base/disk.ts'
+import { type Disk, DiskError, type DiskFile, unlessFailed, withFile } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { type Mark, takeMark } from '../changes.ts'
 import { parseDirName, partitionDirName } from '../file-names.ts'
@@ -91,12 +91,11 @@ export class OwnSegments {
   }
 
   #read(logDir: string): List | undefined {
-    if (!this.#stored.has(logDir)) {
+    return this.#stored.getOrInsertComputed(logDir, () => {
       const { bytes } = this.#sizeIn(logDir)
       const read = () => (bytes === 0 || bytes > MAX_BYTES ? '' : String(this.#disk.readFile(fileIn(logDir, FILE))))
-      this.#stored.set(logDir, parse(unlessFailed('', read).replaceAll('\r', '')))
-    }
-    return this.#stored.get(logDir)
+      return parse(unlessFailed('', read).replaceAll('\r', ''))
+    })
   }
 
   /** Takes all logs of a directory for the node's own. Call it when the start has acted on `hasForeignFiles`. */
@@ -169,12 +168,7 @@ export class OwnSegments {
   /** A list that lacks a line would disown a healthy segment, so a failed write, as on a full disk, ends it. */
   #write(logDir: string, options: { create?: boolean }, write: (file: DiskFile) => void): void {
     try {
-      const file = this.#disk.open(fileIn(logDir, FILE), options)
-      try {
-        write(file)
-      } finally {
-        file.close()
-      }
+      withFile(this.#disk.open(fileIn(logDir, FILE), options), write)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       unlessFailed(undefined, () => this.forget(logDir))
@@ -183,11 +177,10 @@ export class OwnSegments {
   }
 
   #sizeIn(logDir: string) {
-    if (!this.#sizes.has(logDir)) {
+    return this.#sizes.getOrInsertComputed(logDir, () => {
       const bytes = unlessFailed(0, () => this.#disk.stat(fileIn(logDir, FILE))?.size ?? 0)
-      this.#sizes.set(logDir, { bytes, wholeBytes: bytes })
-    }
-    return this.#sizes.get(logDir)!
+      return { bytes, wholeBytes: bytes }
+    })
   }
 }
 
@@ -261,13 +254,11 @@ function parse(text: string): List | undefined {
       list.brokerEpoch = Number(offset)
       continue
     }
-    const log = logs.get(name!) ?? { logStartOffset: 0, samples: new Map<number, Sample[]>() }
-    logs.set(name!, log)
+    const log = logs.getOrInsertComputed(name!, () => ({ logStartOffset: 0, samples: new Map() }))
     if (isGone) log.samples.delete(Number(offset))
     else if (from === undefined) log.logStartOffset = Math.max(log.logStartOffset, Number(offset))
     else {
-      const samples = log.samples.get(Number(offset)) ?? []
-      log.samples.set(Number(offset), samples)
+      const samples = log.samples.getOrInsert(Number(offset), [])
       const unsyncedEnd = end === undefined ? undefined : Number(end)
       samples.push({ from: Number(from), length: Number(length), crc: Number(crc), unsyncedEnd })
     }

@@ -96,13 +96,11 @@ export class SetAside {
 
   /** Reads what earlier runs have set aside in a log directory, so that it is listed and expires. */
   load(logDir: string): Set<SetAsideEntry> {
-    const known = this.#byLogDir.get(logDir)
-    if (known !== undefined) return known
-    const root = fileIn(logDir, SET_ASIDE_DIR)
-    const found = (this.#disk.exists(root) ? this.#disk.list(root) : []).filter(({ isDirectory }) => isDirectory)
-    const entries = new Set(found.flatMap(({ name }) => this.#read(fileIn(root, name)) ?? []))
-    this.#byLogDir.set(logDir, entries)
-    return entries
+    return this.#byLogDir.getOrInsertComputed(logDir, () => {
+      const root = fileIn(logDir, SET_ASIDE_DIR)
+      const found = (this.#disk.exists(root) ? this.#disk.list(root) : []).filter(({ isDirectory }) => isDirectory)
+      return new Set(found.flatMap(({ name }) => this.#read(fileIn(root, name)) ?? []))
+    })
   }
 
   /** Like `load`, after another instance has set files aside. */

@@ -3,6 +3,9 @@ import { DiskError } from '../../base/disk.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { LogState } from './log-state.ts'
 
+/** A failed flush has already taken the log offline, and later calls report that. */
+export const ignoreFailedFlush = (): void => {}
+
 /**
  * Syncs a log to disk and maintains the log's recovery point. All records below the recovery point survive a power
  * failure, so recovery can skip the segments that end below that point. Only one flush runs at a time. All flushes that
@@ -36,9 +39,9 @@ export class Flusher {
     this.#dirUnsynced = isNew
     this.#namedAt = isNew ? log.environment.dirSyncs.mark : undefined
     this.#lastFlushMs = log.environment.clock.wallMs()
-    // A failed flush takes the log offline by itself.
     if (log.truncated)
-      log.truncated.onUnsynced = () => log.environment.timers.soon(() => void this.flushNames().catch(() => {}))
+      log.truncated.onUnsynced = () =>
+        log.environment.timers.soon(() => void this.flushNames().catch(ignoreFailedFlush))
   }
 
   /** Returns whether there are unflushed records and flush.ms has passed since the last flush. */
@@ -82,9 +85,7 @@ export class Flusher {
     const firstUntrusted = this.#log.segments.holding(this.#recoveryPoint)?.baseOffset ?? 0
     const closedEnd = this.#log.segments.active.baseOffset
     if (segments[0]!.baseOffset >= firstUntrusted && this.#recoveryPoint >= closedEnd) return
-    this.flush(closedEnd).catch(() => {
-      // The error can be ignored here, because the failed flush has already taken the log offline.
-    })
+    this.flush(closedEnd).catch(ignoreFailedFlush)
   }
 
   /** Notes that a file in the log's directory was created, renamed or removed. */

@@ -49,10 +49,7 @@ export class JobSlot {
   async run<T>(kind: Exclude<JobKind, 'retention'>, work: (job: Job) => Promise<T>): Promise<T> {
     assert(kind !== 'compaction' || this.isIdle, 'a compaction cannot wait, since its plan would be outdated')
     if (this.isHeldBy('compaction')) this.cancelCopying()
-    let end!: () => void
-    const ended = new Promise<void>((resolve) => {
-      end = resolve
-    })
+    const { promise: ended, resolve: end } = Promise.withResolvers<void>()
     const entry = { kind, ended }
     this.#entries.push(entry)
     for (let ahead = this.#aheadOf(entry); ahead !== undefined; ahead = this.#aheadOf(entry)) await ahead.ended

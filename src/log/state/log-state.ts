@@ -1,6 +1,6 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { assert } from '../../base/assert.ts'
-import { DiskError } from '../../base/disk.ts'
+import { DiskError, unlessFailed } from '../../base/disk.ts'
 import { FILE_CHANGES, type LogChanges } from '../changes.ts'
 import type { DiskWork } from '../files/disk-work.ts'
 import type { LogHome } from '../files/side-file.ts'
@@ -103,31 +103,32 @@ export class LogState {
 
   constructor(options: LogStateOptions, loaded: LoadedLog) {
     const { environment, config, highWatermark = loaded.logStartOffset, onFailure } = options
+    const { survey } = loaded
     this.environment = environment
     this.writeBack = options.writeBack
-    this.home = loaded.home
+    this.home = survey.home
     this.config = config
-    this.segments = loaded.segments
-    this.changes = loaded.segments.changes
-    this.slot = new JobSlot(loaded.home)
-    this.epochs = loaded.epochs
+    this.segments = survey.parts.segments
+    this.changes = survey.parts.segments.changes
+    this.slot = new JobSlot(survey.home)
+    this.epochs = survey.parts.epochs
     this.producers = loaded.producers
-    this.topicIdFile = new TopicIdFile(loaded.home)
+    this.topicIdFile = new TopicIdFile(survey.home)
     this.tail = new Tail(environment.tails)
     this.#logStartOffset = loaded.logStartOffset
     this.#logEndOffset = loaded.endOffset
     this.writtenEndOffset = loaded.endOffset
-    this.gaps = loaded.gaps
-    this.txnChecksums = loaded.txnChecksums
-    this.remoteRange = loaded.remoteRange
-    this.remoteRangeFile = loaded.remoteRangeFile
-    this.truncated = loaded.truncated
-    this.firstSegmentMark = loaded.firstSegmentMark
-    this.startMark = loaded.startMark
+    this.gaps = survey.parts.gaps
+    this.txnChecksums = survey.txnChecksums
+    this.remoteRange = survey.remoteRange
+    this.remoteRangeFile = survey.remoteRangeFile
+    this.truncated = survey.parts.truncated
+    this.firstSegmentMark = survey.mark
+    this.startMark = survey.startMark
     this.startDoubtedTo = loaded.startDoubtedTo
-    this.unsyncedMarks = loaded.unsyncedMarks
-    this.ownSegments = loaded.ownSegments
-    this.damage = loaded.damage
+    this.unsyncedMarks = survey.unsyncedMarks
+    this.ownSegments = survey.ownSegments
+    this.damage = survey.damage
     this.purge = { to: loaded.endOffset }
     this.#highWatermark = this.#clamp(highWatermark)
     this.producers.onHighWatermark(this.#highWatermark)
@@ -321,13 +322,7 @@ export class LogState {
     this.producers.release()
     this.queue.clear()
     this.tail.clear()
-    for (const segment of this.segments.all) {
-      try {
-        segment.closeFile()
-      } catch (error) {
-        // A disk error on close is harmless, because everything that must be durable has already been flushed.
-        if (!(error instanceof DiskError)) throw error
-      }
-    }
+    // A disk error on close is harmless, because everything that must be durable has already been flushed.
+    for (const segment of this.segments.all) unlessFailed(undefined, () => segment.closeFile())
   }
 }

@@ -71,7 +71,7 @@ export function* rebuildIndexes(
   options: CheckOptions & { readonly intervalBytes: number },
 ): FilesReading<Scan> {
   const visit = (batch: BatchView, position: number): void => {
-    segment.recoverBatch(batch, position, options.intervalBytes)
+    segment.index(batch, position, options.intervalBytes)
     const completed = batch.hasProducerId ? producers.update(batch) : undefined
     if (completed?.isAborted) segment.txnIndex.append(completed)
     producers.advanceTo(batch.nextOffset)

@@ -8,7 +8,7 @@ import { Segment } from '../segment/segment.ts'
 import type { LogEnvironment } from '../shared/environment.ts'
 import { preallocatedBytes } from '../shared/space/volumes.ts'
 import { isCompacted, segmentBytes, type TopicConfig } from '../topic-config.ts'
-import type { Flusher } from './flusher.ts'
+import { type Flusher, ignoreFailedFlush } from './flusher.ts'
 import type { LogState } from './log-state.ts'
 
 /**
@@ -123,9 +123,7 @@ export class Roller {
     gaps.segmentsChanged(isCompacted(this.#log.config))
     this.#log.unsyncedMarks?.add(active)
     this.addSegment(baseOffset)
-    this.#flusher.flush(baseOffset).catch(() => {
-      // The error can be ignored here: the failed flush has taken the log offline, and later calls report that.
-    })
+    this.#flusher.flush(baseOffset).catch(ignoreFailedFlush)
   }
 
   /** Lets the log end at `end`, and counts the offsets up to there as damaged. */

@@ -1,15 +1,12 @@
 import { pushed } from '../../base/short-lists.ts'
 import { release } from '../../base/slabs.ts'
 import type { Segment } from '../segment/segment.ts'
-import type { Chunk, KeptBytes } from '../shared/tail.ts'
+import type { KeptBytes } from '../shared/tail.ts'
 
 /** Appended bytes that are not yet written to the file. */
-interface Queued {
+interface Queued extends KeptBytes {
   segment: Segment
   position: number
-  chunk: Chunk
-  start: number
-  end: number
   lastOffset: number
 }
 

@@ -1,7 +1,7 @@
 // Missing oldest segments may be the work of another program's retention. If no replica has them, the log then begins
 // after them. Those that are known to be lost are damage like any other.
 import type { Offsets } from '../../../protocol/offsets.ts'
-import { DiskError } from '../../base/disk.ts'
+import { unlessFailed } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Log } from '../../log/log.ts'
 import type { DamagedRange } from '../../log/state/damage/log-damage.ts'
@@ -64,11 +64,8 @@ export async function followRetention(peers: PeerReader, partition: Partition): 
  */
 export function takeStart({ log, leaderState }: Partition, fetched: number): boolean {
   if (log.startDoubtedTo <= log.logStartOffset || log.isTiered || !isDeleted(log.config)) return false
-  try {
-    return log.advanceLogStart(Math.min(fetched, leaderState!.followersStart, log.startDoubtedTo))
-  } catch (error) {
-    // The log has reported the failure of its disk.
-    if (error instanceof DiskError) return false
-    throw error
-  }
+  // The log has reported a failure of its disk.
+  return unlessFailed(false, () =>
+    log.advanceLogStart(Math.min(fetched, leaderState!.followersStart, log.startDoubtedTo)),
+  )
 }

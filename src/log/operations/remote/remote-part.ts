@@ -1,9 +1,8 @@
 // Keeps on disk what a log must know of the records that only the store has (ADR 28).
 
 import type { EpochEntry } from '../../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
-import { DiskError, isDiskFull } from '../../../base/disk.ts'
+import { DiskError, isDiskFull, syncFileNow } from '../../../base/disk.ts'
 import { FILE_CHANGES, takeMark } from '../../changes.ts'
-import { syncFileNow } from '../../files/disk-work.ts'
 import type { LogState } from '../../state/log-state.ts'
 import type { RemoteRange } from '../../state/side-files/remote-range-file.ts'
 

@@ -1,6 +1,6 @@
 import { ProtocolError } from '../../../../protocol/errors.ts'
 import type { BatchView } from '../../../../protocol/records/batch.ts'
-import { DiskError } from '../../../base/disk.ts'
+import { DiskError, unless } from '../../../base/disk.ts'
 import { takeMark } from '../../changes.ts'
 import { briefly, inFile, type Reading } from '../../files/disk-reader.ts'
 import { type DiskWork, reads } from '../../files/disk-work.ts'
@@ -35,10 +35,9 @@ export class Examiner {
   /** Readers that meet damage in the same segment share one scan. */
   examine(segment: Segment): Promise<void> {
     if (segment.isRemoved || this.#log.isClosed) return Promise.resolve()
-    const running =
-      this.#running.get(segment) ?? segment.readAsync(this.#scan(segment)).finally(() => this.#running.delete(segment))
-    this.#running.set(segment, running)
-    return running
+    return this.#running.getOrInsertComputed(segment, () =>
+      segment.readAsync(this.#scan(segment)).finally(() => this.#running.delete(segment)),
+    )
   }
 
   /** Runs a read. If it suspects damage, scans the segment and runs it once more. */
@@ -86,12 +85,11 @@ export class Examiner {
   /** Returns false also if a brief look cannot tell. */
   #agrees(offset: number): boolean {
     const segment = this.#log.segments.holding(offset)!
-    try {
-      return segment.readSync(briefly(this.#compareEpoch(segment, offset))) ?? false
-    } catch (error) {
-      if (!(error instanceof SuspectedDamage)) throw error
-      return false
-    }
+    return unless(
+      (error) => error instanceof SuspectedDamage,
+      false,
+      () => segment.readSync(briefly(this.#compareEpoch(segment, offset))) ?? false,
+    )
   }
 
   *#compareEpoch(segment: Segment, offset: number): Reading<boolean> {

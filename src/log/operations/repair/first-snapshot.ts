@@ -1,6 +1,5 @@
 import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
-import { runFilesSync } from '../../files/disk-reader.ts'
-import { reads, runAtOnce } from '../../files/disk-work.ts'
+import { reads, runAtOnce, runFilesSync } from '../../files/disk-work.ts'
 import type { Job } from '../../state/job-slot.ts'
 import { replayTo, scratchProducers } from '../../state/replay.ts'
 import { COPY_BYTES, type RepairParts, writeAborts } from './segment-repair.ts'

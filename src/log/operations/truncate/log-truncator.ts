@@ -1,5 +1,5 @@
 import { assert } from '../../../base/assert.ts'
-import { isDiskFull } from '../../../base/disk.ts'
+import { isDiskFull, unless } from '../../../base/disk.ts'
 import { SWAP_SUFFIX } from '../../file-names.ts'
 import { markCut } from '../../files/cut-mark.ts'
 import { call, type DiskWork, runAtOnce } from '../../files/disk-work.ts'
@@ -205,12 +205,8 @@ export class LogTruncator {
 
   /** Comes before a cut, because a start takes a log that ends below its stored recovery point for a loss. */
   #lowerCheckpoints(): void {
-    try {
-      this.#checkpoints.lowerNow()
-    } catch (error) {
-      // The cut may free the room for the write that follows it.
-      if (!isDiskFull(error)) throw error
-    }
+    // The cut may free the room for the write that follows it.
+    unless(isDiskFull, undefined, () => this.#checkpoints.lowerNow())
   }
 
   #afterTruncation(end: number): void {

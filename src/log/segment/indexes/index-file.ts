@@ -1,4 +1,4 @@
-import type { Disk } from '../../../base/disk.ts'
+import { type Disk, type DiskFile, withFile } from '../../../base/disk.ts'
 import { isBadBlock } from '../../files/bad-blocks.ts'
 import { indexMemory, type Releasable } from './index-memory.ts'
 
@@ -144,17 +144,14 @@ export abstract class IndexFile implements Releasable {
     }
   }
 
-  #write(action: (file: ReturnType<Disk['open']>) => void): void {
-    const file = this.disk.open(this.path, { create: true })
-    try {
+  #write(action: (file: DiskFile) => void): void {
+    withFile(this.disk.open(this.path, { create: true }), (file) => {
       action(file)
       this.#unsynced = true
-    } finally {
-      file.close()
-    }
+    })
   }
 
-  #writeEntries(file: ReturnType<Disk['open']>): void {
+  #writeEntries(file: DiskFile): void {
     const { count } = this
     if (this.#persisted === count) return
     const bytes = Buffer.allocUnsafe((count - this.#persisted) * this.#entryBytes)

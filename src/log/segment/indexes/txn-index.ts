@@ -1,6 +1,6 @@
 import { readInt64, writeInt64 } from '../../../../protocol/records/integers.ts'
 import { countWhile } from '../../../base/count-while.ts'
-import { type Disk, DiskError, isUnreadable } from '../../../base/disk.ts'
+import { type Disk, DiskError, isUnreadable, syncFile, unless, withFile } from '../../../base/disk.ts'
 import { isBadBlock } from '../../files/bad-blocks.ts'
 import { type IndexMemory, indexMemory } from './index-memory.ts'
 import { checksumAfter, TxnIndexBlock } from './txn-index-block.ts'
@@ -120,13 +120,8 @@ export class TxnIndex {
       }
       return true
     }
-    try {
-      // The entries stay while there is room: a second read could meet a bad block, when nothing can rebuild the index.
-      return this.#readAll(isValid)
-    } catch (error) {
-      if (!isBadBlock(error)) throw error
-      return false
-    }
+    // The entries stay while there is room: a second read could meet a bad block, when nothing can rebuild the index.
+    return unless(isBadBlock, false, () => this.#readAll(isValid))
   }
 
   clear(): void {
@@ -197,15 +192,10 @@ export class TxnIndex {
     if (count === 0) this.#disk.remove(this.path)
   }
 
-  async sync(): Promise<void> {
-    if (!this.#unsynced) return
+  sync(): Promise<void> {
+    if (!this.#unsynced) return Promise.resolve()
     this.#unsynced = false
-    const file = this.#disk.open(this.path)
-    try {
-      await file.syncAsync()
-    } finally {
-      file.close()
-    }
+    return syncFile(this.#disk, this.path)
   }
 
   #countBelow(offset: number): number {
@@ -258,12 +248,9 @@ export class TxnIndex {
 
   #read(position: number, length: number): Buffer {
     const bytes = Buffer.alloc(length)
-    const file = this.#disk.open(this.path, { readOnly: true })
-    try {
-      return bytes.subarray(0, file.read(position, bytes))
-    } finally {
-      file.close()
-    }
+    return withFile(this.#disk.open(this.path, { readOnly: true }), (file) =>
+      bytes.subarray(0, file.read(position, bytes)),
+    )
   }
 }
 

@@ -1,4 +1,4 @@
-import { type Disk, type DiskFile, unlessFailed } from '../../../base/disk.ts'
+import { type Disk, type DiskFile, unlessFailed, withFile } from '../../../base/disk.ts'
 import { fileIn } from '../../../base/file-in.ts'
 import type { Random } from '../../../base/random.ts'
 
@@ -48,12 +48,7 @@ export class ReserveFile {
 
   #change(change: (file: DiskFile) => void): boolean {
     return unlessFailed(false, () => {
-      const file = this.#disk.open(this.#path, { create: true })
-      try {
-        change(file)
-      } finally {
-        file.close()
-      }
+      withFile(this.#disk.open(this.#path, { create: true }), change)
       return true
     })
   }

@@ -1,5 +1,6 @@
 import path from 'node:path'
 import { type Disk, DiskError, type DiskFile, isDiskFull, knownSpace } from '../../../base/disk.ts'
+import { ForwardingFile } from '../../../base/forwarding-file.ts'
 import { CLEANED_SUFFIX } from '../../file-names.ts'
 import { segmentBytes, type TopicConfig } from '../../topic-config.ts'
 import type { Volume, Writer } from './volume.ts'
@@ -87,58 +88,27 @@ function withRoom<T>(volume: Volume | undefined, bytes: number, call: () => T): 
 }
 
 /** A failed sync is not repeated, because the operating system may have dropped the pages that it could not write. */
-class GuardedFile implements DiskFile {
-  readonly path: string
-  readonly #file: DiskFile
+class GuardedFile extends ForwardingFile {
   readonly #volume: Volume
   /** Compactions and repairs cope with a full disk, so they stop before it has no room for anything else. */
   readonly #canWait: boolean
 
   constructor(file: DiskFile, volume: Volume) {
-    this.path = file.path
-    this.#file = file
+    super(file)
     this.#volume = volume
     this.#canWait = file.path.endsWith(CLEANED_SUFFIX)
   }
 
-  get underlying(): DiskFile {
-    return this.#file.underlying
-  }
-
-  write(position: number, buffers: readonly Uint8Array[]): void {
+  override write(position: number, buffers: readonly Uint8Array[]): void {
     let bytes = 0
     for (const buffer of buffers) bytes += buffer.length
     if (this.#canWait && !this.#volume.admits('replica', bytes))
       throw new DiskError('ENOSPC', `cannot write ${this.path}: the rest of the disk is reserved`)
-    withRoom(this.#canWait ? undefined : this.#volume, bytes, () => this.#file.write(position, buffers))
+    withRoom(this.#canWait ? undefined : this.#volume, bytes, () => super.write(position, buffers))
     this.#volume.wrote(bytes)
   }
 
-  truncate(size: number): void {
-    withRoom(this.#volume, 0, () => this.#file.truncate(size))
-  }
-
-  size(): number {
-    return this.#file.size()
-  }
-
-  read(position: number, into: Uint8Array): number {
-    return this.#file.read(position, into)
-  }
-
-  readAsync(position: number, into: Uint8Array): Promise<number> {
-    return this.#file.readAsync(position, into)
-  }
-
-  sync(): void {
-    this.#file.sync()
-  }
-
-  syncAsync(): Promise<void> {
-    return this.#file.syncAsync()
-  }
-
-  close(): void {
-    this.#file.close()
+  override truncate(size: number): void {
+    withRoom(this.#volume, 0, () => super.truncate(size))
   }
 }

@@ -1,5 +1,5 @@
 import { BatchField, type BatchView, NO_LEADER_EPOCH } from '../../../../protocol/records/batch.ts'
-import { isUnreadable } from '../../../base/disk.ts'
+import { isUnreadable, unless } from '../../../base/disk.ts'
 import { takeMark } from '../../changes.ts'
 import type { Reading } from '../../files/disk-reader.ts'
 import { flippedBits } from '../../segment/flipped-bits.ts'
@@ -29,7 +29,8 @@ export function* checkSegment(log: LogParts, segment: Segment, options: CheckOpt
   const { visit, acceptsLastGap, epochAt = (offset: number) => log.epochs.epochAt(offset) } = options
   const next = log.segments.next(segment)
   const endOffset = next?.baseOffset ?? options.endOffset
-  const epochs = new EpochOrder(log.epochs.epochAt(baseOffset - 1), firstBatchIfReadable(next), epochAt)
+  const afterSegment = unless(isUnreadable, undefined, () => next?.firstBatch())
+  const epochs = new EpochOrder(log.epochs.epochAt(baseOffset - 1), afterSegment, epochAt)
   // Disowned batches are valid. If the scan cleared them, a repair would copy them into the new file.
   const wereDisowned = segment.damage.disowned
   const stillDisowned: Stretch[] = []
@@ -63,15 +64,6 @@ export function* checkSegment(log: LogParts, segment: Segment, options: CheckOpt
   const isDisownedMeanwhile = wereDisowned.length === 0 && segment.damage.disowned.length > 0
   if (!isDisownedMeanwhile) segment.damage.set(isWhole ? stretches : [...stretches, last])
   return scan
-}
-
-function firstBatchIfReadable(segment: Segment | undefined): BatchView | undefined {
-  try {
-    return segment?.firstBatch()
-  } catch (error) {
-    if (!isUnreadable(error)) throw error
-    return undefined
-  }
 }
 
 /**

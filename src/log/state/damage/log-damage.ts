@@ -14,9 +14,7 @@ import type { UncheckedGaps } from '../side-files/unchecked-gaps.ts'
 import { LostEnds } from './lost-ends.ts'
 
 /** The offsets [start, end), which this replica cannot read. */
-export interface DamagedRange {
-  readonly start: number
-  readonly end: number
+export interface DamagedRange extends Offsets {
   readonly file: string
   readonly reason: string
   /** True if compaction may have removed these offsets, because the list of its gaps is missing or outdated. */

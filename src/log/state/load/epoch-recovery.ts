@@ -1,6 +1,7 @@
 import type { EpochEntry } from '../../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
 import { type BatchView, NO_LEADER_EPOCH } from '../../../../protocol/records/batch.ts'
-import { type FilesReading, inFile, runFilesSync } from '../../files/disk-reader.ts'
+import { type FilesReading, inFile } from '../../files/disk-reader.ts'
+import { runFilesSync } from '../../files/disk-work.ts'
 import { MAX_RELATIVE_OFFSET } from '../../segment/indexes/offset-index.ts'
 import { scanSegment } from '../../segment/scan-segment.ts'
 import type { Segment } from '../../segment/segment.ts'

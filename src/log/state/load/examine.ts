@@ -1,6 +1,7 @@
 import type { Offsets } from '../../../../protocol/offsets.ts'
 import { silentLogger } from '../../../base/logger.ts'
-import { inFile, runFilesSync } from '../../files/disk-reader.ts'
+import { inFile } from '../../files/disk-reader.ts'
+import { runFilesSync } from '../../files/disk-work.ts'
 import { OpenFiles } from '../../files/open-files.ts'
 import type { Scan } from '../../segment/scan-segment.ts'
 import type { Segment } from '../../segment/segment.ts'

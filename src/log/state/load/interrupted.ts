@@ -1,4 +1,6 @@
 // Completes or rolls back the changes to several files of a log that a crash has interrupted.
+
+import { withFile } from '../../../base/disk.ts'
 import type { Logger } from '../../../base/logger.ts'
 import {
   CLEANED_SUFFIX,
@@ -104,14 +106,11 @@ function removeReplaced(files: LogFiles, swaps: readonly string[], logger: Logge
  * valid batches.
  */
 function contentOf(files: LogFiles, name: string, base: number): { endOffset: number; isWhole: boolean } {
-  const file = new SalvagingFile(files.disk.open(files.pathOf(name), { readOnly: true }))
-  try {
+  return withFile(new SalvagingFile(files.disk.open(files.pathOf(name), { readOnly: true })), (file) => {
     const sizeBytes = file.size()
     const { endOffset, endPosition, stretches } = runSync(file, scanSegment({ sizeBytes, baseOffset: base }))
     return { endOffset, isWhole: endPosition === sizeBytes && stretches.length === 0 }
-  } finally {
-    file.close()
-  }
+  })
 }
 
 /** A transaction index is created with its first entry. Without its offset index, a segment is indexed anew. */

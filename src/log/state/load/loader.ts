@@ -2,26 +2,15 @@ import { assert } from '../../../base/assert.ts'
 import { LOG_SUFFIX, OFFSET_INDEX_SUFFIX, PARTITION_METADATA_FILE, SEGMENT_SUFFIXES } from '../../file-names.ts'
 import { CUT_MARK_SUFFIX, syncMarkedCut } from '../../files/cut-mark.ts'
 import type { FilesReading } from '../../files/disk-reader.ts'
-import type { LogHome } from '../../files/side-file.ts'
 import type { Segment } from '../../segment/segment.ts'
 import type { Segments } from '../../segment/segments.ts'
-import type { TruncatedBatches } from '../../segment/truncated-batches.ts'
 import type { LogEnvironment } from '../../shared/environment.ts'
-import type { OwnSegments } from '../../shared/own-segments.ts'
 import { preallocatedBytes } from '../../shared/space/volumes.ts'
 import type { TopicConfig } from '../../topic-config.ts'
-import type { LogDamage } from '../damage/log-damage.ts'
 import { SnapshotFiles } from '../producers/producer-snapshots.ts'
 import { ProducerState } from '../producers/producer-state.ts'
 import { replayProducers } from '../replay.ts'
 import { segmentOf } from '../roll.ts'
-import type { FirstSegmentMark } from '../side-files/first-segment-mark.ts'
-import type { LeaderEpochs } from '../side-files/leader-epochs.ts'
-import type { LogStartMark } from '../side-files/log-start-mark.ts'
-import type { RemoteRange, RemoteRangeFile } from '../side-files/remote-range-file.ts'
-import type { SegmentGaps } from '../side-files/segment-gaps.ts'
-import type { TxnIndexChecksums } from '../side-files/txn-index-checksums.ts'
-import type { UnsyncedMarks } from '../side-files/unsynced-marks.ts'
 import { restoreEpochs } from './epoch-recovery.ts'
 import { finishInterrupted } from './interrupted.ts'
 import { LogFiles, nameOf } from './log-files.ts'
@@ -37,27 +26,14 @@ export interface LoadOptions extends SurveyOptions {
 }
 
 export interface LoadedLog {
-  home: LogHome
-  segments: Segments
-  epochs: LeaderEpochs
+  survey: Survey
   producers: ProducerState
   logStartOffset: number
-  remoteRange: RemoteRange | undefined
-  remoteRangeFile: RemoteRangeFile
   endOffset: number
   recoveryPoint: number
   /** True if the directory did not exist. */
   isNew: boolean
-  gaps: SegmentGaps
-  txnChecksums: TxnIndexChecksums
-  truncated: TruncatedBatches | undefined
-  firstSegmentMark: FirstSegmentMark | undefined
-  startMark: LogStartMark | undefined
   startDoubtedTo: number
-  unsyncedMarks: UnsyncedMarks | undefined
-  ownSegments: OwnSegments | undefined
-  hasForeignFiles: boolean
-  damage: LogDamage
   /** True if the log has known damage, or has lost records at its end. */
   isIncomplete: boolean
   /** The latest leader epoch that the files name, even if the log has no record of it. */
@@ -259,22 +235,13 @@ class Loader {
     this.#producers.isPartial &&= damage.ranges.length > 0
     this.#assertSound()
     return {
-      home: survey.home,
+      survey,
       producers: this.#producers,
       logStartOffset,
-      remoteRange: survey.remoteRange,
-      remoteRangeFile: survey.remoteRangeFile,
       endOffset,
       recoveryPoint: facts.clean ? endOffset : Math.min(facts.recoveryPoint, endOffset),
       isNew: this.#files.isNew,
-      txnChecksums: survey.txnChecksums,
-      firstSegmentMark: survey.mark,
-      startMark: survey.startMark,
       startDoubtedTo: facts.hasLogStarts ? 0 : Math.min(endOffset, this.#latestStart),
-      unsyncedMarks: survey.unsyncedMarks,
-      ownSegments: survey.ownSegments,
-      hasForeignFiles: survey.hasForeignFiles,
-      damage,
       isIncomplete:
         damage.ranges.length > 0 ||
         damage.losses.former !== undefined ||
@@ -283,7 +250,6 @@ class Loader {
       storedEpoch: this.#storedEpoch,
       recovered: this.#segments.all.filter(({ isRecovered }) => isRecovered),
       hasTopicId: this.#files.names.has(PARTITION_METADATA_FILE),
-      ...parts,
     }
   }
 

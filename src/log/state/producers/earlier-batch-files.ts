@@ -6,13 +6,13 @@ import {
 import { snapshotCrc } from '../../../../protocol/checkpoint/producer-snapshot.ts'
 import { DecodeError } from '../../../../protocol/errors.ts'
 import type { Steps } from '../../../../protocol/steps.ts'
-import { isDiskFull, isUnreadable } from '../../../base/disk.ts'
+import { isDiskFull, isUnreadable, syncFile } from '../../../base/disk.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { readLimited } from '../../../base/read-limited.ts'
 import { writeInPlace } from '../../../base/replace-file.ts'
 import { BATCHES_SUFFIX, offsetsOfFiles, segmentFile } from '../../file-names.ts'
 import type { LogHome } from '../../files/side-file.ts'
-import { syncFile, writeInSteps } from './snapshot-io.ts'
+import { writeInSteps } from './snapshot-io.ts'
 
 /**
  * Manages the `.batches` files of a log. A producer snapshot has only each producer's last batch, but this broker may

@@ -1,13 +1,13 @@
 import type { Steps } from '../../../../protocol/steps.ts'
 import { countWhile } from '../../../base/count-while.ts'
-import type { Disk } from '../../../base/disk.ts'
+import { syncFile } from '../../../base/disk.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { writeInPlace } from '../../../base/replace-file.ts'
 import { DELETED_SUFFIX, offsetsOfFiles, SNAPSHOT_SUFFIX, segmentFile } from '../../file-names.ts'
 import { readOrDamage } from '../../files/bad-blocks.ts'
 import type { LogHome } from '../../files/side-file.ts'
 import { EarlierBatchFiles } from './earlier-batch-files.ts'
-import { syncFile, writeInSteps } from './snapshot-io.ts'
+import { writeInSteps } from './snapshot-io.ts'
 
 /** The most that Node reads at once. */
 export const MAX_SNAPSHOT_BYTES = 2 ** 31 - 1
@@ -18,13 +18,11 @@ export const MAX_SNAPSHOT_BYTES = 2 ** 31 - 1
  */
 export class SnapshotFiles {
   readonly earlierBatches: EarlierBatchFiles
-  readonly #disk: Disk
   readonly #home: LogHome
   /** Offsets of all snapshots, ascending. */
   #offsets: number[] = []
 
   constructor(home: LogHome) {
-    this.#disk = home.disk
     this.#home = home
     this.earlierBatches = new EarlierBatchFiles(home)
   }
@@ -49,7 +47,7 @@ export class SnapshotFiles {
   }
 
   read(offset: number): Buffer {
-    return readOrDamage(this.#disk, this.path(offset), MAX_SNAPSHOT_BYTES)
+    return readOrDamage(this.#home.disk, this.path(offset), MAX_SNAPSHOT_BYTES)
   }
 
   /**
@@ -58,7 +56,7 @@ export class SnapshotFiles {
    */
   write(offset: number, bytes: Buffer, earlierBatches?: Buffer): void {
     this.earlierBatches.write(offset, earlierBatches)
-    writeInPlace(this.#disk, this.path(offset), bytes)
+    writeInPlace(this.#home.disk, this.path(offset), bytes)
     this.#add(offset)
   }
 
@@ -68,14 +66,14 @@ export class SnapshotFiles {
    */
   *writeInSteps(offset: number, bytes: Buffer, earlierBatches: Buffer | undefined): Steps<void> {
     yield* this.earlierBatches.writeInSteps(offset, earlierBatches)
-    yield* writeInSteps(this.#disk, () => this.path(offset), bytes)
+    yield* writeInSteps(this.#home.disk, () => this.path(offset), bytes)
     this.#add(offset)
   }
 
   /** Removes the partial file that a cancelled snapshot write has left behind. */
   removeIncomplete(offset: number): void {
     if (this.#has(offset)) return
-    this.#disk.remove(this.path(offset))
+    this.#home.disk.remove(this.path(offset))
     this.earlierBatches.remove(offset)
   }
 
@@ -94,12 +92,12 @@ export class SnapshotFiles {
 
   async sync(offset: number): Promise<void> {
     if (!this.#has(offset)) return
-    await Promise.all([syncFile(this.#disk, this.path(offset)), this.earlierBatches.sync(offset)])
+    await Promise.all([syncFile(this.#home.disk, this.path(offset)), this.earlierBatches.sync(offset)])
   }
 
   remove(offset: number): void {
     if (!this.#has(offset)) return
-    this.#disk.remove(this.path(offset))
+    this.#home.disk.remove(this.path(offset))
     this.#forget(offset)
   }
 
@@ -119,12 +117,12 @@ export class SnapshotFiles {
   markDeleted(offset: number): void {
     if (!this.#has(offset)) return
     const path = this.path(offset)
-    if (this.#disk.exists(path)) this.#disk.rename(path, path + DELETED_SUFFIX)
+    if (this.#home.disk.exists(path)) this.#home.disk.rename(path, path + DELETED_SUFFIX)
     this.#forget(offset)
   }
 
   removeMarked(offset: number): void {
-    this.#disk.remove(this.path(offset) + DELETED_SUFFIX)
+    this.#home.disk.remove(this.path(offset) + DELETED_SUFFIX)
   }
 
   removeWhere(matches: (offset: number) => boolean): void {

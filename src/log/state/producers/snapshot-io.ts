@@ -1,5 +1,5 @@
 import type { Steps } from '../../../../protocol/steps.ts'
-import type { Disk } from '../../../base/disk.ts'
+import { type Disk, withFile } from '../../../base/disk.ts'
 
 const STEP_BYTES = 1024 * 1024
 
@@ -7,21 +7,9 @@ const STEP_BYTES = 1024 * 1024
 export function* writeInSteps(disk: Disk, path: () => string, bytes: Buffer): Steps<void> {
   for (let at = 0; at < bytes.length; at += STEP_BYTES) {
     yield STEP_BYTES
-    const file = disk.open(path(), { create: true })
-    try {
+    withFile(disk.open(path(), { create: true }), (file) => {
       if (at === 0) file.truncate(0)
       file.write(at, [bytes.subarray(at, at + STEP_BYTES)])
-    } finally {
-      file.close()
-    }
-  }
-}
-
-export async function syncFile(disk: Disk, path: string): Promise<void> {
-  const file = disk.open(path)
-  try {
-    await file.syncAsync()
-  } finally {
-    file.close()
+    })
   }
 }

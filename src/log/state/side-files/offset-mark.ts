@@ -1,4 +1,4 @@
-import { isDiskFull } from '../../../base/disk.ts'
+import { createIfRoom } from '../../../base/disk.ts'
 import { fileIn } from '../../../base/file-in.ts'
 import type { LogHome } from '../../files/side-file.ts'
 
@@ -20,12 +20,7 @@ export class OffsetMark {
   /** Replaces the files by `name`, or by none. On a full disk the old ones stay. */
   protected replace(name: string | undefined): void {
     const { disk, dir } = this.home
-    try {
-      if (name !== undefined && !this.names.includes(name)) disk.open(fileIn(dir, name), { create: true }).close()
-    } catch (error) {
-      if (isDiskFull(error)) return
-      throw error
-    }
+    if (name !== undefined && !this.names.includes(name) && !createIfRoom(disk, fileIn(dir, name))) return
     for (const one of this.names) if (one !== name) disk.remove(fileIn(dir, one))
     this.names = name === undefined ? [] : [name]
   }

@@ -1,6 +1,7 @@
 import { decodePartitionMetadata, encodePartitionMetadata } from '../../../../protocol/checkpoint/partition-metadata.ts'
 import { DecodeError } from '../../../../protocol/errors.ts'
 import { ZERO_UUID } from '../../../../protocol/wire/uuid.ts'
+import { syncFile } from '../../../base/disk.ts'
 import { fileIn } from '../../../base/file-in.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { writeInPlace } from '../../../base/replace-file.ts'
@@ -45,14 +46,9 @@ export class TopicIdFile {
     this.#unsynced = true
   }
 
-  async sync(): Promise<void> {
-    if (!this.#unsynced) return
+  sync(): Promise<void> {
+    if (!this.#unsynced) return Promise.resolve()
     this.#unsynced = false
-    const file = this.#home.disk.open(this.#path)
-    try {
-      await file.syncAsync()
-    } finally {
-      file.close()
-    }
+    return syncFile(this.#home.disk, this.#path)
   }
 }

@@ -1,4 +1,4 @@
-import { isDiskFull } from '../../../base/disk.ts'
+import { createIfRoom } from '../../../base/disk.ts'
 import { fileIn } from '../../../base/file-in.ts'
 import type { LogHome } from '../../files/side-file.ts'
 import type { Segment } from '../../segment/segment.ts'
@@ -29,12 +29,7 @@ export class UnsyncedMarks {
   /** Call it before the next segment is created. */
   add(segment: Segment): void {
     if (segment.isSynced || this.has(segment)) return
-    try {
-      this.#home.disk.open(this.#pathOf(segment.baseOffset), { create: true }).close()
-    } catch (error) {
-      if (isDiskFull(error)) return
-      throw error
-    }
+    if (!createIfRoom(this.#home.disk, this.#pathOf(segment.baseOffset))) return
     this.#baseOffsets = [...this.#baseOffsets, segment.baseOffset]
   }
 
