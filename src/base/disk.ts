@@ -164,13 +164,18 @@ export function unless<T>(isExpected: (error: unknown) => boolean, otherwise: T,
   }
 }
 
+/** Returns a caught error if it is a DiskError, and throws any other. */
+export function asDiskError(error: unknown): DiskError {
+  if (error instanceof DiskError) return error
+  throw error
+}
+
 /** Passes a disk error of `call` to `handle`, and throws any other. */
 export function onDiskError(call: () => void, handle: (error: DiskError) => void): void {
   try {
     call()
   } catch (error) {
-    if (!(error instanceof DiskError)) throw error
-    handle(error)
+    handle(asDiskError(error))
   }
 }
 

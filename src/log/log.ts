@@ -15,6 +15,7 @@ import { FetchedGaps } from './operations/append/fetched-gaps.ts'
 import { closeLog } from './operations/close.ts'
 import { Compaction } from './operations/compact/compaction.ts'
 import { inheritState, renameLog } from './operations/move.ts'
+import type { OperationParts } from './operations/parts.ts'
 import type { FetchSlice, FoundRecord, ReadOptions } from './operations/read/log-read.ts'
 import { LogReader, type SliceToSend } from './operations/read/log-reader.ts'
 import { TxnIndexReader } from './operations/read/txn-index-reader.ts'
@@ -111,10 +112,7 @@ export class Log {
   readonly #appender: Appender
   readonly #reader: LogReader
   readonly #flusher: Flusher
-  readonly #roller: Roller
-  readonly #truncator: LogTruncator
-  readonly #retention: Retention
-  readonly #examiner: Examiner
+  readonly #parts: OperationParts
   readonly fetchedGaps: FetchedGaps
   readonly aborts: TxnIndexReader
   readonly compaction: Compaction
@@ -123,7 +121,6 @@ export class Log {
   readonly #onLogStart: (() => Promise<void>) | undefined
   #logStartSaved: Promise<void> | undefined
   #hasTopicConfig: boolean
-  readonly #hasProducers: boolean
 
   /**
    * Synchronously loads the log in `dir`, and recovers it if necessary. If there is no log in `dir`, creates a new one.
@@ -149,7 +146,6 @@ export class Log {
     this.hadForeignFiles = loaded.survey.hasForeignFiles
     this.#onLogStart = options.onLogStart
     this.#hasTopicConfig = options.hasTopicConfig ?? true
-    this.#hasProducers = !options.isMetadataLog
     const onFailure = (error: DiskError) => {
       logger.error('a disk error took the log offline', { dir: this.dir, code: error.code, reason: error.message })
       options.onFailure?.(this, error)
@@ -162,7 +158,7 @@ export class Log {
     if (options.compactedTo !== undefined)
       this.#state.compactedTo = Math.min(options.compactedTo, this.#state.segments.active.baseOffset)
     // Such a log may be an earlier copy, which is less compacted than the checkpoint says.
-    if (loaded.endOffset < (options.recoveryPoint ?? 0)) this.#state.compactedTo &&= loaded.logStartOffset
+    if (loaded.endOffset < (options.recoveryPoint ?? 0)) this.#state.compactedTo &&= loaded.survey.logStartOffset
     if (loaded.hasTopicId) this.#state.topicIdFile.read(logger)
     this.#flusher = new Flusher(this.#state, loaded.recoveryPoint, loaded.isNew || loaded.endOffset === 0)
     const checkpoints = {
@@ -170,27 +166,20 @@ export class Log {
       writeSoon: () => options.onTruncation?.(this),
       saveRecoveryPoint: async () => options.saveRecoveryPoint?.(this) ?? true,
     }
-    this.#roller = new Roller(this.#state, this.#flusher, checkpoints.lowerNow)
-    this.fetchedGaps = new FetchedGaps(this.#state, this.#flusher)
-    this.#appender = new Appender(this.#state, this.#roller, this.fetchedGaps)
-    this.#examiner = new Examiner(this.#state, this.#roller)
-    this.#truncator = new LogTruncator(this.#state, this.#roller, this.#flusher, checkpoints)
-    this.#retention = new Retention(this.#state, this.#roller, this.#truncator)
-    const remote = options.remote ?? (() => NO_REMOTE_LOGS)
-    this.tiering = new LogTiering(this, this.#state, this.#retention, this.#truncator, remote)
-    this.aborts = new TxnIndexReader(this.#state, (segment) => this.repair.rewrite(segment))
-    this.#reader = new LogReader(this.#state, this.#examiner, this.aborts, this.tiering)
-    this.compaction = new Compaction(this.#state, this.#truncator, this.#flusher, this.#examiner, this.aborts)
-    this.repair = new Repair({
-      log: this.#state,
-      roller: this.#roller,
-      flusher: this.#flusher,
-      truncator: this.#truncator,
-      examiner: this.#examiner,
-      retention: this.#retention,
-      reader: this.#reader,
-      onUncompacted: checkpoints.writeSoon,
-    })
+    const [log, flusher] = [this.#state, this.#flusher]
+    const roller = new Roller(log, flusher, checkpoints.lowerNow)
+    this.fetchedGaps = new FetchedGaps(log, flusher)
+    this.#appender = new Appender(log, roller, this.fetchedGaps)
+    const examiner = new Examiner(log, roller)
+    const truncator = new LogTruncator(log, roller, flusher, checkpoints)
+    const retention = new Retention(log, roller, truncator)
+    const parts = { log, roller, flusher, truncator, examiner, retention }
+    this.#parts = { ...parts, hasProducers: !options.isMetadataLog, onUncompacted: checkpoints.writeSoon }
+    this.tiering = new LogTiering(this, this.#parts, options.remote ?? (() => NO_REMOTE_LOGS))
+    this.aborts = new TxnIndexReader(log, (segment) => this.repair.rewrite(segment))
+    this.#reader = new LogReader(log, examiner, this.aborts, this.tiering)
+    this.compaction = new Compaction(this.#parts, this.aborts)
+    this.repair = new Repair(this.#parts, this.#reader)
     if (options.topicId !== ZERO_UUID) this.assignTopicId(options.topicId)
     this.#flusher.recovered(loaded.recovered)
     this.#saveGaps()
@@ -418,7 +407,7 @@ export class Log {
   /** Begins a new segment at the log end, and flushes the old one in the background. */
   roll(): void {
     this.#state.ensureOnline()
-    if (!this.isTruncating) this.#state.guard(() => this.#roller.roll(this.#state.logEndOffset))
+    if (!this.isTruncating) this.#state.guard(() => this.#parts.roller.roll(this.#state.logEndOffset))
   }
 
   // The following methods write and flush the appended records.
@@ -541,7 +530,7 @@ export class Log {
    * because an append, a rename or damage has changed the log. A part may have been cut by then.
    */
   truncate(target: TruncationTarget, options: TruncationOptions = {}): Promise<boolean> {
-    return this.#truncation(options).inSlices(target)
+    return new LogTruncation(this.#parts, options).inSlices(target)
   }
 
   /** While this is true, `roll`, `removeOldest` and `applyRetention` do nothing. */
@@ -554,18 +543,13 @@ export class Log {
     return this.#state.changes.wasCutSince(mark)
   }
 
-  #truncation(options: TruncationOptions): LogTruncation {
-    const parts = { log: this.#state, truncator: this.#truncator, examiner: this.#examiner }
-    return new LogTruncation({ ...parts, hasProducers: this.#hasProducers }, options)
-  }
-
   /** Unlike `truncate` it blocks, so a serving node calls it only for the metadata log and for empty logs. */
   truncateAtOnce(target: TruncationTarget, options: TruncationOptions = {}): void {
-    this.#truncation(options).atOnce(target)
+    new LogTruncation(this.#parts, options).atOnce(target)
   }
 
   canSetAside(offset: number): boolean {
-    return this.#state.guard(() => this.#truncator.canSetAside(offset))
+    return this.#state.guard(() => this.#parts.truncator.canSetAside(offset))
   }
 
   /** Removes all records at once, and sets them aside if `keepAs` is given. The next appended record gets `offset`. */
@@ -576,7 +560,7 @@ export class Log {
   /** Sets aside all segments. The caller must then abandon the log. */
   moveAside(reason: SetAsideReason): void {
     this.#state.ensureOnline()
-    this.#state.slot.runAtOnce('truncation', () => this.#state.guard(() => this.#truncator.moveAside(reason)))
+    this.#state.slot.runAtOnce('truncation', () => this.#state.guard(() => this.#parts.truncator.moveAside(reason)))
   }
 
   /**
@@ -611,7 +595,7 @@ export class Log {
    */
   removeOldest(count: number): number {
     this.#state.ensureOnline()
-    return this.#state.guard(() => this.#truncator.removeOldest(count))
+    return this.#state.guard(() => this.#parts.truncator.removeOldest(count))
   }
 
   /**
@@ -620,7 +604,7 @@ export class Log {
    */
   applyRetention(maxSegments = Number.POSITIVE_INFINITY): number {
     this.#state.ensureOnline()
-    return this.#state.guard(() => this.#retention.apply(maxSegments))
+    return this.#state.guard(() => this.#parts.retention.apply(maxSegments))
   }
 
   get isTiered(): boolean {

@@ -977,7 +977,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     patches: [
       {
         file: 'src/log/operations/compact/compaction.ts',
-        find: 'await this.#flusher.flushNames()\n    reader.ensureUnchanged()\n    this.#log.compactedTo',
+        find: 'await this.#parts.flusher.flushNames()\n    reader.ensureUnchanged()\n    this.#log.compactedTo',
         replace: 'reader.ensureUnchanged()\n    this.#log.compactedTo',
       },
     ],

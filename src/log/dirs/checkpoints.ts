@@ -1,9 +1,9 @@
 import path from 'node:path'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
-import { DiskError, isDiskFull } from '../../base/disk.ts'
-import type { Logger } from '../../base/logger.ts'
+import { asDiskError, type DiskError, isDiskFull } from '../../base/disk.ts'
 import type { TopicPartition } from '../file-names.ts'
 import type { Log } from '../log.ts'
+import type { HostCore } from './host.ts'
 import type { CheckpointEntry, LogDir } from './log-dir.ts'
 import type { Checkpoint } from './stored-dir.ts'
 import { syncedEpochEntry } from './synced-epochs.ts'
@@ -37,14 +37,6 @@ const LIMITS: readonly (readonly [Checkpoint, (log: Log) => number])[] = [
 /** The files that list an offset by the name of a log, which a later log may have too. */
 export const OFFSET_CHECKPOINTS = Object.keys(OFFSETS) as readonly Checkpoint[]
 
-export interface CheckpointsOptions {
-  readonly logger: Logger
-  /** Returns the directories that are online. */
-  dirs(): readonly LogDir[]
-  logs(): Iterable<Log>
-  onFailure(dir: LogDir, error: DiskError): void
-}
-
 /** A partition and the directory of its log. */
 type LogPlace = TopicPartition & { readonly dir: string }
 
@@ -55,10 +47,10 @@ type LogPlace = TopicPartition & { readonly dir: string }
 export class Checkpoints {
   /** True while the files are all that shows a lost log, so that only a new log may lower them. */
   areHeld = false
-  readonly #options: CheckpointsOptions
+  readonly #host: HostCore
 
-  constructor(options: CheckpointsOptions) {
-    this.#options = options
+  constructor(host: HostCore) {
+    this.#host = host
   }
 
   /**
@@ -66,7 +58,7 @@ export class Checkpoints {
    * have not changed. The promise never rejects. If a write fails, the affected directory goes offline.
    */
   write(checkpoint: Checkpoint): Promise<void> {
-    return this.#write(checkpoint, this.#options.onFailure)
+    return this.#write(checkpoint, (dir, error) => this.#host.failDir(dir.path, error))
   }
 
   /**
@@ -74,10 +66,10 @@ export class Checkpoints {
    * it only where a stale checkpoint does no harm.
    */
   writeIfRoom(checkpoint: Checkpoint): Promise<void> {
-    const { logger, onFailure } = this.#options
+    const { logger, failDir } = this.#host
     return this.#write(checkpoint, (dir, error) => {
       if (isDiskFull(error)) logger.warn('cannot write a checkpoint: the disk is full', { dir: dir.path, checkpoint })
-      else onFailure(dir, error)
+      else failDir(dir.path, error)
     })
   }
 
@@ -121,7 +113,7 @@ export class Checkpoints {
 
   #dirOf(log: LogPlace): LogDir | undefined {
     const parent = path.dirname(log.dir)
-    return this.#options.dirs().find((one) => one.path === parent)
+    return this.#host.dirs.online.find((one) => one.path === parent)
   }
 
   #lower(checkpoint: Checkpoint, log: LogPlace, limit: number): void {
@@ -130,22 +122,21 @@ export class Checkpoints {
     dir.writeCheckpointNow(checkpoint, this.#entries(dir, checkpoint))
   }
 
-  async #write(checkpoint: Checkpoint, onFailure: CheckpointsOptions['onFailure']): Promise<void> {
+  async #write(checkpoint: Checkpoint, onFailure: (dir: LogDir, error: DiskError) => void): Promise<void> {
     if (this.areHeld && (checkpoint === 'recoveryPoint' || checkpoint === 'highWatermark')) return
     const writeIn = async (dir: LogDir) => {
       try {
         await dir.writeCheckpoint(checkpoint, () => this.#entries(dir, checkpoint))
       } catch (error) {
-        if (!(error instanceof DiskError)) throw error
-        onFailure(dir, error)
+        onFailure(dir, asDiskError(error))
       }
     }
-    await Promise.all(this.#options.dirs().map(writeIn))
+    await Promise.all(this.#host.dirs.online.map(writeIn))
   }
 
   #entries(dir: LogDir, checkpoint: Checkpoint): CheckpointEntry[] {
     const entries: CheckpointEntry[] = []
-    for (const log of this.#options.logs()) {
+    for (const log of this.#host.table.every()) {
       if (log.failure !== undefined || log.parentDir !== dir.path) continue
       const offset = checkpoint === 'topicId' ? undefined : OFFSETS[checkpoint](log)
       if (offset !== undefined) entries.push({ topic: log.topic, partition: log.partition, offset })

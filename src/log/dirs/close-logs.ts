@@ -1,4 +1,4 @@
-import { DiskError } from '../../base/disk.ts'
+import { asDiskError } from '../../base/disk.ts'
 import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import type { Log } from '../log.ts'
 import type { LogEnvironment } from '../shared/environment.ts'
@@ -20,9 +20,7 @@ export async function closeLogs(
   let next = 0
   const closeSome = async (): Promise<void> => {
     for (let log = logs[next++]; log !== undefined; log = logs[next++]) {
-      await log.close().catch((error: unknown) => {
-        if (!(error instanceof DiskError)) throw error
-      })
+      await log.close().catch(asDiskError)
       progress.flushed++
     }
   }

@@ -1,7 +1,8 @@
-import { DiskError } from '../../base/disk.ts'
+import { asDiskError } from '../../base/disk.ts'
 import type { DiskWork } from '../files/disk-work.ts'
 import type { Log } from '../log.ts'
 import type { Segment } from '../segment/segment.ts'
+import { sizeOf } from '../segment/segments.ts'
 import type { LogEnvironment } from '../shared/environment.ts'
 import { writerOf } from '../shared/space/volume.ts'
 import { isCompacted, isDeleted } from '../topic-config.ts'
@@ -46,8 +47,7 @@ export class DirLimit {
       try {
         await this.#environment.worker.run(this.#applyTo(dir, inDir, limitBytes))
       } catch (error) {
-        if (!(error instanceof DiskError)) throw error
-        this.#environment.logger.warn(`cannot apply ${KEY}`, { dir, reason: error.message })
+        this.#environment.logger.warn(`cannot apply ${KEY}`, { dir, reason: asDiskError(error).message })
       }
     }
   }
@@ -105,8 +105,6 @@ const endOf = ({ segments, logEndOffset }: Log, index: number): number =>
   segments[index + 1]?.baseOffset ?? logEndOffset
 
 const removableEnd = (log: Log): number => (log.isTiered ? log.tiering.uploadedEnd() : log.highWatermark)
-
-const sizeOf = (logs: readonly Log[]): number => logs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
 
 /**
  * Returns the first committed segments of each log, until they have `wantedBytes`. Their age is that of the last write,

@@ -7,7 +7,7 @@ import { decodeProducerSnapshot } from '../../../protocol/checkpoint/producer-sn
 import { decodeQuorumState } from '../../../protocol/checkpoint/quorum-state.ts'
 import { DecodeError } from '../../../protocol/errors.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
-import { type Disk, DiskError, withFile } from '../../base/disk.ts'
+import { asDiskError, type Disk, DiskError, withFile } from '../../base/disk.ts'
 import { silentLogger } from '../../base/logger.ts'
 import { readLimited } from '../../base/read-limited.ts'
 import {
@@ -17,7 +17,6 @@ import {
   LOG_SUFFIX,
   OFFSET_INDEX_SUFFIX,
   offsetOfFile,
-  PARTITION_METADATA_FILE,
   parseDirName,
   partitionDirName,
   SALVAGED_SUFFIX,
@@ -37,9 +36,8 @@ import { examineLog, type SegmentWatcher, type Verdict } from '../state/load/exa
 import type { LogFacts } from '../state/load/log-facts.ts'
 import { nameOf } from '../state/load/log-files.ts'
 import { MAX_SNAPSHOT_BYTES } from '../state/producers/producer-snapshots.ts'
-import { isFirstSegmentMark } from '../state/side-files/first-segment-mark.ts'
-import { isLogStartMark } from '../state/side-files/log-start-mark.ts'
 import { isUnsyncedMark } from '../state/side-files/unsynced-marks.ts'
+import { isSideFile } from './holds-logs.ts'
 import { CLEAN_SHUTDOWN_FILE } from './log-dir.ts'
 import { CHECKPOINTS, MAX_CHECKPOINT_BYTES, StoredDir } from './stored-dir.ts'
 import { KAFKA_TIERING_DIR, readFacts } from './stored-logs.ts'
@@ -77,8 +75,7 @@ export function* findProblems(environment: LogEnvironment, dir: string): Generat
       examineLog(options, (segment, isActive) => watchSegment(disk, segment, { aborts, isActive, found })),
     )
   } catch (error) {
-    if (!(error instanceof DiskError)) throw error
-    yield { file: '.', problem: unreadable(error) }
+    yield { file: '.', problem: unreadable(asDiskError(error)) }
   }
   yield* found
 }
@@ -158,12 +155,7 @@ function problemOfName(name: string, names: readonly string[]): string | undefin
   }
   const isKnown =
     (offset !== undefined && (name.endsWith(SNAPSHOT_SUFFIX) || name.endsWith(BATCHES_SUFFIX))) || OTHERS.test(name)
-  return isKnown ||
-    isFirstSegmentMark(name) ||
-    isLogStartMark(name) ||
-    isUnsyncedMark(name) ||
-    name === PARTITION_METADATA_FILE ||
-    sideFileNamed(name)
+  return isKnown || isSideFile(name) || isUnsyncedMark(name)
     ? undefined
     : 'it does not belong to a log; move it elsewhere'
 }

@@ -1,7 +1,7 @@
 import path from 'node:path'
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
-import { DiskError, isBusy } from '../../base/disk.ts'
+import { asDiskError, DiskError, isBusy } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { Scheduler } from '../../base/scheduling/scheduler.ts'
 import { NAME_PROBLEMS, partitionDirName } from '../file-names.ts'
@@ -10,7 +10,6 @@ import type { Host } from './host.ts'
 import { ensureNameFree } from './log-creator.ts'
 import type { LogDir } from './log-dir.ts'
 import { LogDirError } from './log-dirs.ts'
-import type { LogTable } from './log-table.ts'
 import { type FindOptions, findLogs, KAFKA_TIERING_DIR } from './stored-logs.ts'
 import type { Stray } from './stray-logs.ts'
 
@@ -22,14 +21,12 @@ const STILL_LOADING_MS = 1000
 /** Loads the logs that a start finds, and decides by the cluster metadata which of them the broker serves. */
 export class FoundLogs {
   readonly #host: Host
-  readonly #table: LogTable
   #hasLostRecords = false
   /** The committed offsets of the logs whose directories were gone at the start, by name and topic id. */
   readonly #formerOffsets = new Map<string, Offsets>()
 
   constructor(host: Host) {
     this.#host = host
-    this.#table = host.table
   }
 
   get hasLostRecords(): boolean {
@@ -50,8 +47,7 @@ export class FoundLogs {
     const { disk, timers, logger } = environment
     const dirs = this.#host.dirs.online
     const failed = (dir: LogDir, error: unknown): undefined => {
-      if (!(error instanceof DiskError)) throw error
-      this.#host.failDir(dir.path, error)
+      this.#host.failDir(dir.path, asDiskError(error))
     }
     const inDir = <T>(dir: LogDir, look: () => T): T | undefined => {
       try {
@@ -111,7 +107,7 @@ export class FoundLogs {
 
   #loaded(log: Log): void {
     if (log.wasIncomplete && !log.isFuture) this.#hasLostRecords = true
-    const logs = log.isFuture ? this.#table.futures : this.#table.current
+    const logs = log.isFuture ? this.#host.table.futures : this.#host.table.current
     const key = partitionDirName(log)
     const other = logs.get(key)
     if (other === undefined) {
@@ -120,11 +116,11 @@ export class FoundLogs {
     }
     const haveIds = log.topicId !== ZERO_UUID && other.topicId !== ZERO_UUID
     const canBeResolved = !log.isFuture && (haveIds || this.#host.config['odradek.auto.recover.enable'])
-    if (!canBeResolved || this.#table.duplicates.has(key)) {
+    if (!canBeResolved || this.#host.table.duplicates.has(key)) {
       log.abandon()
       throw twoLogs(other, log)
     }
-    this.#table.duplicates.set(key, log)
+    this.#host.table.duplicates.set(key, log)
   }
 
   /**
@@ -135,8 +131,8 @@ export class FoundLogs {
    * @throws LogDirError if both logs belong on this broker and have the same rank, unless the node accepts losses
    */
   resolveDuplicates(rankOf: (log: Log, dirId: string | undefined) => number): void {
-    const pairs = [...this.#table.duplicates].map(([name, duplicate]) => {
-      const log = this.#table.current.get(name)!
+    const pairs = [...this.#host.table.duplicates].map(([name, duplicate]) => {
+      const log = this.#host.table.current.get(name)!
       let advantage = rankOf(duplicate, this.#host.dirOf(duplicate)?.id) - rankOf(log, this.#host.dirOf(log)?.id)
       const areBothPlaced = rankOf(log, undefined) > 0 && rankOf(duplicate, undefined) > 0
       const isOpen = advantage === 0 || log.logEndOffset === 0 || duplicate.logEndOffset === 0
@@ -145,8 +141,8 @@ export class FoundLogs {
       else if (areBothPlaced && advantage === 0) throw twoLogs(log, duplicate)
       return advantage > 0 ? { stays: duplicate, goes: log } : { stays: log, goes: duplicate }
     })
-    for (const { stays } of pairs) this.#table.current.set(partitionDirName(stays), stays)
-    this.#table.duplicates.clear()
+    for (const { stays } of pairs) this.#host.table.current.set(partitionDirName(stays), stays)
+    this.#host.table.duplicates.clear()
     this.#markStray(pairs.map(({ goes }) => goes))
   }
 
@@ -157,7 +153,7 @@ export class FoundLogs {
   retainOnly(isPlacedHere: (log: Log) => boolean): void {
     const strays: Log[] = []
     this.#host.checkpoints.areHeld = false
-    for (const logs of [this.#table.current, this.#table.futures, this.#table.duplicates]) {
+    for (const logs of [this.#host.table.current, this.#host.table.futures, this.#host.table.duplicates]) {
       for (const [name, log] of logs) {
         if (log.failure !== undefined || isPlacedHere(log)) continue
         logs.delete(name)
@@ -203,7 +199,7 @@ export class FoundLogs {
     }
     disk.syncDir(path.dirname(dir))
     const log = Log.open({ ...this.#host.optionsOf(dir), topic, partition, topicId, clean: false })
-    this.#table.current.set(name, log)
+    this.#host.table.current.set(name, log)
     ownSegments.addLog(log)
     const former = this.formerOffsets(name, topicId)
     if (former !== undefined && former.end > log.logEndOffset) log.damage.losses.expect(former)
@@ -213,11 +209,11 @@ export class FoundLogs {
 
   /** Retires a partition's log if it is empty, or belongs to another topic. Returns whether no log has the name now. */
   #makeWayFor(name: string, topicId: string): boolean {
-    if (this.#table.duplicates.has(name) || this.#table.futures.has(name)) return false
-    const log = this.#table.current.get(name)
+    if (this.#host.table.duplicates.has(name) || this.#host.table.futures.has(name)) return false
+    const log = this.#host.table.current.get(name)
     if (log === undefined) return true
     if (log.logEndOffset > 0 && (log.topicId === topicId || log.topicId === ZERO_UUID)) return false
-    this.#table.current.delete(name)
+    this.#host.table.current.delete(name)
     if (log.logEndOffset > 0) this.#markStray([log])
     else this.#host.retire(log, 'delete')
     return path.basename(log.dir) !== name

@@ -4,15 +4,16 @@ import { offsetOfFile, PARTITION_METADATA_FILE, parseDirName, SIDE_FILES } from 
 import { isFirstSegmentMark } from '../state/side-files/first-segment-mark.ts'
 import { isLogStartMark } from '../state/side-files/log-start-mark.ts'
 
-const isFileOfLog = (name: string): boolean =>
-  offsetOfFile(name) !== undefined ||
+/** Returns whether a name is that of a small file which only a log has. */
+export const isSideFile = (name: string): boolean =>
   name === PARTITION_METADATA_FILE ||
   isFirstSegmentMark(name) ||
   isLogStartMark(name) ||
   Object.values(SIDE_FILES).some((kind) => kind.name === name)
 
 /** Tells the directory of a log from a folder that only has such a name, as `backup-2025` has. */
-export const isLogFolder = (disk: Disk, dir: string): boolean => disk.list(dir).some(({ name }) => isFileOfLog(name))
+export const isLogFolder = (disk: Disk, dir: string): boolean =>
+  disk.list(dir).some(({ name }) => offsetOfFile(name) !== undefined || isSideFile(name))
 
 export function removeIfEmpty(disk: Disk, dir: string): void {
   unlessFailed(undefined, () => {

@@ -1,20 +1,19 @@
 import { ProtocolError } from '../../../protocol/errors.ts'
 import { DiskError, isDiskFull } from '../../base/disk.ts'
-import type { Logger } from '../../base/logger.ts'
 import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
 import type { Scheduler } from '../../base/scheduling/scheduler.ts'
 import { Slices } from '../../base/scheduling/slices.ts'
 import { SLICE_MS } from '../../base/scheduling/turn-times.ts'
 import type { Timer } from '../../base/time.ts'
 import { listed } from '../../base/words.ts'
+import { partitionDirName } from '../file-names.ts'
 import { call, type DiskWork, type DiskWorker } from '../files/disk-work.ts'
 import type { Log } from '../log.ts'
-import type { LogConfig } from '../log-config.ts'
 import { CompactionCancelled } from '../operations/compact/batch-reader.ts'
 import type { CompactionPlan } from '../operations/compact/compaction.ts'
 import { SuspectedDamage } from '../segment/suspected-damage.ts'
-import type { LogEnvironment } from '../shared/environment.ts'
 import { isCompacted, segmentBytes } from '../topic-config.ts'
+import type { Host } from './host.ts'
 
 /** The number of segments that retention removes between pauses. Each removal takes about half a millisecond. */
 const SEGMENTS_AT_A_TIME = 8
@@ -35,29 +34,14 @@ export interface CleanerMetrics {
 
 const noMetrics = (): CleanerMetrics => ({ dirtyBytes: 0, maxDirtyRatio: 0, uncleanable: new Map() })
 
-export interface LogCleanerOptions {
-  readonly environment: LogEnvironment
-  /** The broker's configuration. Keys that can change at runtime are read at each use. */
-  readonly config: LogConfig
-  readonly logger: Logger
-  /** Returns all logs, including the copies that are being moved to another log directory. */
-  logs(): Iterable<Log>
-  /**
-   * Returns whether the log is the source or the destination of a move between log directories. Such logs are not
-   * compacted. Compaction could remove a tombstone before it is copied, and the deleted record would live on in the
-   * destination.
-   */
-  isMoving(log: Log): boolean
-  /** Writes the checkpoint that says up to which offset each log is compacted. */
-  onCompacted(): Promise<void>
-}
+type CleanerHost = Pick<Host, 'environment' | 'config' | 'logger' | 'table' | 'checkpoints'>
 
 /**
  * Applies retention to all logs. Also compacts the logs whose cleanup.policy includes `compact`, one log at a time.
  * When a broker starts, the cleaner does nothing until the broker has received its topic configs from the controllers.
  */
 export class LogCleaner {
-  readonly #options: LogCleanerOptions
+  readonly #host: CleanerHost
   /** The logs that contain damaged records. The cleaner skips these logs until the broker restarts. */
   readonly #damaged = new WeakSet<Log>()
   readonly #lackedRoom = new WeakMap<Log, { readonly untilMs: number; readonly wantedBytes: number }>()
@@ -73,13 +57,13 @@ export class LogCleaner {
   /** Two compactions never run at the same time. */
   readonly #passes = new OrderedTasks<'all'>()
 
-  constructor(options: LogCleanerOptions) {
-    this.#options = options
-    options.environment.memory.meter('compactionKeys', () => this.#keysBytes)
+  constructor(host: CleanerHost) {
+    this.#host = host
+    host.environment.memory.meter('compactionKeys', () => this.#keysBytes)
   }
 
   start(tasks: Scheduler): void {
-    const { config } = this.#options
+    const { config } = this.#host
     const initialDelayMs = config['log.initial.task.delay.ms']
     tasks.everyAsync(config['log.retention.check.interval.ms'], () => this.#removeOldSegments(false), initialDelayMs)
     this.#backOff(tasks)
@@ -94,7 +78,7 @@ export class LogCleaner {
   }
 
   #backOff(tasks: Scheduler, sinceMs?: number): void {
-    const { config, environment } = this.#options
+    const { config, environment } = this.#host
     const nowMs = environment.clock.monotonicMs()
     const leftMs = config['log.cleaner.backoff.ms'] - (nowMs - (sinceMs ?? nowMs))
     const compact = async (): Promise<void> => {
@@ -138,20 +122,20 @@ export class LogCleaner {
    */
   compactNow(): Promise<void> {
     return this.#passes.run('all', async () => {
-      if (!this.#options.config['log.cleaner.enable']) return
-      for (const log of [...this.#options.logs()])
+      if (!this.#host.config['log.cleaner.enable']) return
+      for (const log of [...this.#host.table.every()])
         if (isCompacted(log.config) && !this.#damaged.has(log)) await this.#compact(log)
     })
   }
 
   /** Returns the logs that are due for a compaction, the log with the highest dirty ratio first. */
   async #dirtyLogs(): Promise<Log[]> {
-    const { environment } = this.#options
+    const { environment } = this.#host
     const slices = new Slices(environment)
     const due: { log: Log; dirtyRatio: number }[] = []
     const metrics = noMetrics()
     let backlogBytes = 0
-    for (const log of [...this.#options.logs()]) {
+    for (const log of [...this.#host.table.every()]) {
       if (slices.isOver) await slices.pause()
       const plan = isCompacted(log.config) && this.#canCompact(log) ? await this.#prepareAndPlan(log) : undefined
       if (plan === undefined) continue
@@ -190,12 +174,14 @@ export class LogCleaner {
   }
 
   #canCompact(log: Log): boolean {
+    // In a move between log directories, compaction could remove a tombstone before it is copied, and the deleted
+    // record would live on in the destination.
     // A tiered topic can inherit compaction from a changed default. Its tombstones would go, and uploaded values stay.
-    return isReady(log) && !log.isTiered && !this.#options.isMoving(log)
+    return isReady(log) && !log.isTiered && !this.#host.table.futures.has(partitionDirName(log))
   }
 
   async #compact(log: Log): Promise<boolean> {
-    const { environment, config, logger, onCompacted } = this.#options
+    const { environment, config, logger, checkpoints } = this.#host
     const { topic, partition } = log
     const before = log.sizeBytes
     if (!this.#canCompact(log)) return false
@@ -231,12 +217,12 @@ export class LogCleaner {
       { topic, partition, from: plan.from, to: plan.to, before, after: log.sizeBytes },
       'compaction',
     )
-    await onCompacted()
+    await checkpoints.writeIfRoom('compaction')
     return true
   }
 
   #failed(log: Log, error: unknown): void {
-    const { logger } = this.#options
+    const { logger } = this.#host
     if (error instanceof CompactionCancelled || log.isClosed) return
     // The log has reported the damage, and plans no compaction until it is repaired.
     if (error instanceof SuspectedDamage) return
@@ -264,11 +250,11 @@ export class LogCleaner {
    * their own, because retention must not touch a log while it is being compacted.
    */
   async #removeOldSegments(compacted: boolean): Promise<false> {
-    const { environment, logger } = this.#options
+    const { environment, logger } = this.#host
     const slices = new Slices(environment)
     let bytes = 0
     const topics: string[] = []
-    for (const log of [...this.#options.logs()]) {
+    for (const log of [...this.#host.table.every()]) {
       if (slices.isOver) await slices.pause()
       if (!isReady(log) || isCompacted(log.config) !== compacted) continue
       try {

@@ -6,7 +6,7 @@ import {
 } from '../../../protocol/checkpoint/meta-properties.ts'
 import { encodeOffsetCheckpoint, withChecksum } from '../../../protocol/checkpoint/offset-checkpoint.ts'
 import { DecodeError } from '../../../protocol/errors.ts'
-import { type Disk, DiskError, type Lock, unless } from '../../base/disk.ts'
+import { asDiskError, type Disk, DiskError, type Lock, unless } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { Logger } from '../../base/logger.ts'
 import { readLimited } from '../../base/read-limited.ts'
@@ -226,8 +226,8 @@ export class LogDir extends StoredDir {
     try {
       this.#lock.release()
     } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      this.logger.warn('cannot release the lock of a log directory', { dir: this.path, reason: error.message })
+      const reason = asDiskError(error).message
+      this.logger.warn('cannot release the lock of a log directory', { dir: this.path, reason })
     }
   }
 }

@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { isSameClusterId } from '../../../protocol/wire/uuid.ts'
-import { type Disk, DiskError, REPLACED, unlessFailed } from '../../base/disk.ts'
+import { asDiskError, type Disk, DiskError, REPLACED, unlessFailed } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { Logger } from '../../base/logger.ts'
 import { randomUuid } from '../../base/random.ts'
@@ -89,13 +89,6 @@ interface UnopenedDir {
 
 /** At startup, the log directories are synced in the background. This callback is called if such an fsync fails. */
 type Failed = (dir: LogDir, error: DiskError) => void
-
-function watch(dir: LogDir, sync: Promise<void>, failed: Failed): void {
-  sync.catch((error: unknown) => {
-    if (!(error instanceof DiskError)) throw error
-    failed(dir, error)
-  })
-}
 
 /**
  * Throws if one of a node's directories is empty while another has been used, which usually means that a disk is not
@@ -228,13 +221,14 @@ export class LogDirs {
           { dir: dir.path, clusterId: known, directoryId },
         )
       dir.writeMeta({ version: 1, clusterId: known, nodeId, directoryId }, clock.wallMs())
-      watch(dir, dir.syncMeta(), failed)
+      dir.syncMeta().catch((error: unknown) => failed(dir, asDiskError(error)))
     }
   }
 
   /** Removes the clean shutdown markers, since the logs are about to change. */
   removeCleanShutdownMarkers(failed: Failed): void {
-    for (const dir of this.online) if (dir.clean) watch(dir, dir.removeCleanShutdownMarker(), failed)
+    for (const dir of this.online)
+      if (dir.clean) dir.removeCleanShutdownMarker().catch((error: unknown) => failed(dir, asDiskError(error)))
   }
 
   /** Returns the cluster id that is stored in the directories, or `clusterId` if none of them stores an id. */
@@ -264,21 +258,16 @@ export class LogDirs {
     const all = [...logs]
     const cordoned = this.#cordoned()
     return this.#dirs.map((dir) => {
-      const { totalBytes, usableBytes } = this.#space(dir)
+      const space = dir.isOnline ? unlessFailed(undefined, () => this.#environment.disk.space(dir.path)) : undefined
       return {
         path: dir.path,
         isOnline: dir.isOnline,
         isCordoned: cordoned.has(dir.path),
-        totalBytes,
-        usableBytes,
+        totalBytes: space?.totalBytes ?? -1,
+        usableBytes: space?.usableBytes ?? -1,
         logs: dir.isOnline ? all.filter((log) => log.parentDir === dir.path) : [],
       }
     })
-  }
-
-  #space(dir: LogDir | UnopenedDir): { totalBytes: number; usableBytes: number } {
-    const unknown = { totalBytes: -1, usableBytes: -1 }
-    return unlessFailed(unknown, () => (dir.isOnline ? this.#environment.disk.space(dir.path) : unknown))
   }
 
   /** Ids of the directories that get no new replicas (KIP-1066). */

@@ -22,7 +22,7 @@ import { closeLogs } from './close-logs.ts'
 import { DirLimit } from './dir-limit.ts'
 import { FoundLogs } from './found-logs.ts'
 import { removeIfEmpty } from './holds-logs.ts'
-import type { Host } from './host.ts'
+import type { Host, HostCore } from './host.ts'
 import { LogCleaner } from './log-cleaner.ts'
 import { createLog } from './log-creator.ts'
 import type { LogDir } from './log-dir.ts'
@@ -32,10 +32,9 @@ import { LogTable } from './log-table.ts'
 import { RemovalCheckpoints } from './removal-checkpoints.ts'
 import { ReplacedFiles } from './replaced-files.ts'
 import { RetiredLogs, type Retirement } from './retired-logs.ts'
+import type { Checkpoint } from './stored-dir.ts'
 import { StrayLogs } from './stray-logs.ts'
 import { TopicIdRepair } from './topic-ids.ts'
-
-export type { DirInfo } from './log-dirs.ts'
 
 export interface LogManagerOptions {
   system: Omit<System, 'network'>
@@ -129,31 +128,28 @@ export class LogManager {
       options.logger,
       this.config['odradek.auto.recover.enable'] ? ['warn', 'error'] : ['warn'],
     )
-    const { logger } = this.#lines
-    this.environment = createLogEnvironment(system, logger, memory, volumes)
+    this.environment = createLogEnvironment(system, this.#lines.logger, memory, volumes)
     this.environment.memory.followReplicas(() => this.#table.current.size + this.#table.futures.size)
     this.limit = new DirLimit(this.environment)
     this.#replaced = new ReplacedFiles(this.environment, () => this.#table.every())
     this.environment.setAside.limits = options.config
     this.#dirs = new LogDirs(this.environment, options)
-    this.strays = new StrayLogs(this.environment.disk, () => this.#dirs.online)
     this.#tasks = new Scheduler(this.environment.timers)
-    this.#retired = new RetiredLogs({
+    const core: HostCore = {
       environment: this.environment,
-      tasks: this.#tasks,
-      deleteDelayMs: () => options.config['log.segment.delete.delay.ms'],
-      onFailure: (dir, error) => this.failDir(dir, error),
-    })
-    this.checkpoints = new Checkpoints({
       logger: options.logger,
-      dirs: () => this.#dirs.online,
-      logs: () => this.#table.every(),
-      onFailure: (dir, error) => this.failDir(dir.path, error),
-    })
+      config: options.config,
+      tasks: this.#tasks,
+      table: this.#table,
+      dirs: this.#dirs,
+      failDir: (dir, error) => this.failDir(dir, error),
+    }
+    this.strays = new StrayLogs(core)
+    this.#retired = new RetiredLogs(core)
+    this.checkpoints = new Checkpoints(core)
     this.#removals = new RemovalCheckpoints(this.checkpoints, this.environment.timers, this.#tasks)
     this.topicIds = new TopicIdRepair({
-      logger,
-      tasks: this.#tasks,
+      ...core,
       checkpoints: this.checkpoints,
       forEachLog: (visit) => {
         this.#lines.begin()
@@ -161,26 +157,14 @@ export class LogManager {
         this.#lines.end()
       },
     })
-    this.cleaner = new LogCleaner({
-      environment: this.environment,
-      config: options.config,
-      logger: options.logger,
-      logs: () => this.#table.every(),
-      isMoving: (log) => this.#table.futures.has(partitionDirName(log)),
-      onCompacted: () => this.checkpoints.writeIfRoom('compaction'),
-    })
+    this.cleaner = new LogCleaner({ ...core, checkpoints: this.checkpoints })
     this.#host = {
-      environment: this.environment,
+      ...core,
       checkpoints: this.checkpoints,
-      logger: options.logger,
-      table: this.#table,
       retired: this.#retired,
       dirOf: (log: Log) => this.dirOf(log),
       guardDir: (dir: string, action: () => void) => this.#guardDir(dir, action),
-      failDir: (dir: string, error: DiskError) => this.failDir(dir, error),
       logOptions: (dir) => this.#logOptions(dir),
-      config: options.config,
-      dirs: this.#dirs,
       strays: this.strays,
       topicIds: this.topicIds,
       optionsOf: (dir) => ({ ...this.#logOptions(dir), ...this.#startConfig() }),
@@ -312,7 +296,7 @@ export class LogManager {
       known.config = config
       return known
     }
-    const dir = this.#dirs.forNew(preferredDirId, this.moves.requestedDir(name), this.#table.countsByDir)
+    const dir = this.#dirs.forNew(preferredDirId, this.moves.requestedDirs.get(name), this.#table.countsByDir)
     // A crash can leave the empty folder of a new log, and Apache Kafka refuses a partition in two directories.
     for (const { path: other } of this.#dirs.online)
       if (other !== dir.path) removeIfEmpty(this.environment.disk, fileIn(other, name))
@@ -321,7 +305,7 @@ export class LogManager {
     if (former?.end) this.#guardDir(log.dir, () => log.damage.losses.expect(former))
     this.#table.addNew(log)
     this.topicIds.saveSoon()
-    this.moves.forgetRequest(name)
+    this.moves.requestedDirs.delete(name)
     return log
   }
 
@@ -437,17 +421,12 @@ export class LogManager {
 
   #schedule(): void {
     const { config } = this.#options
-    this.#tasks.every(config['log.flush.offset.checkpoint.interval.ms'], () =>
-      this.checkpoints.writeIfRoom('recoveryPoint'),
-    )
-    this.#tasks.every(config['log.flush.start.offset.checkpoint.interval.ms'], () =>
-      this.checkpoints.writeIfRoom('logStart'),
-    )
+    const save = (checkpoint: Checkpoint, ms: number) =>
+      this.#tasks.every(ms, () => this.checkpoints.writeIfRoom(checkpoint))
+    save('recoveryPoint', config['log.flush.offset.checkpoint.interval.ms'])
+    save('logStart', config['log.flush.start.offset.checkpoint.interval.ms'])
     const highWatermarkMs = config['replica.high.watermark.checkpoint.interval.ms']
-    this.#tasks.every(
-      typeof highWatermarkMs === 'number' ? highWatermarkMs : DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS,
-      () => this.checkpoints.writeIfRoom('highWatermark'),
-    )
+    save('highWatermark', typeof highWatermarkMs === 'number' ? highWatermarkMs : DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS)
     this.#tasks.every(config['log.flush.scheduler.interval.ms'], () => this.#flushDue())
     this.#tasks.everyAsync(SET_ASIDE_CHECK_MS, () => this.#inSlices(this.environment.setAside.expire()))
     this.#tasks.every(TOPIC_ID_CHECKPOINT_MS, () => this.topicIds.save())
@@ -526,9 +505,7 @@ export class LogManager {
       { timers: this.environment.timers, logger: this.#options.logger },
       this.#closing,
     )
-    await this.checkpoints.write('recoveryPoint')
-    await this.checkpoints.write('logStart')
-    await this.checkpoints.write('highWatermark')
+    for (const kind of ['recoveryPoint', 'logStart', 'highWatermark'] as const) await this.checkpoints.write(kind)
     // A start compares this file with the lists of gaps, which are up to date now. It must have our checksum, and the
     // offset that closing has given a half-compacted log.
     const hasCompacted = [...this.#table.every()].some(({ compactedTo }) => compactedTo !== undefined)

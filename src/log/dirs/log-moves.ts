@@ -1,11 +1,10 @@
 import path from 'node:path'
-import { DiskError } from '../../base/disk.ts'
+import { asDiskError } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { futureDirName, partitionDirName } from '../file-names.ts'
 import type { Log } from '../log.ts'
 import type { Host } from './host.ts'
 import { createLog, ensureNameFree } from './log-creator.ts'
-import type { LogTable } from './log-table.ts'
 import { whenNotBusy } from './retired-logs.ts'
 
 /**
@@ -17,33 +16,23 @@ const MAX_REQUESTED_DIRS = 100_000
 /** Begins and completes the moves of logs between log directories (KIP-113). `FutureReplica` copies the records. */
 export class LogMoves {
   readonly #host: Host
-  readonly #table: LogTable
   /**
    * For each partition, the log directory in which its replica is to be created. AlterReplicaLogDirs can choose the
    * directory before the replica exists (KIP-113).
    */
-  readonly #requestedDirs = new Map<string, string>()
+  readonly requestedDirs = new Map<string, string>()
 
   constructor(host: Host) {
     this.#host = host
-    this.#table = host.table
   }
 
   /** Remembers the log directory that AlterReplicaLogDirs has requested for a replica that does not exist yet. */
   requestDir(topic: string, partition: number, dir: string): void {
     const name = partitionDirName({ topic, partition })
-    this.#requestedDirs.delete(name)
-    this.#requestedDirs.set(name, dir)
-    for (const oldest of this.#requestedDirs.keys())
-      if (this.#requestedDirs.size > MAX_REQUESTED_DIRS) this.#requestedDirs.delete(oldest)
-  }
-
-  requestedDir(name: string): string | undefined {
-    return this.#requestedDirs.get(name)
-  }
-
-  forgetRequest(name: string): void {
-    this.#requestedDirs.delete(name)
+    this.requestedDirs.delete(name)
+    this.requestedDirs.set(name, dir)
+    for (const oldest of this.requestedDirs.keys())
+      if (this.requestedDirs.size > MAX_REQUESTED_DIRS) this.requestedDirs.delete(oldest)
   }
 
   /**
@@ -55,9 +44,9 @@ export class LogMoves {
     const { topic, partition, topicId, config } = current
     const name = futureDirName(current, this.#host.environment.random.bytes(16).toString('hex'))
     const log = createLog(this.#host, fileIn(dir, name), { topic, partition, topicId, config })
-    this.#table.futures.set(partitionDirName(log), log)
+    this.#host.table.futures.set(partitionDirName(log), log)
     current.compaction.cancel()
-    this.#table.forgetCounts()
+    this.#host.table.forgetCounts()
     return log
   }
 
@@ -71,7 +60,7 @@ export class LogMoves {
    */
   replaceWithFuture(topic: string, partition: number): Log {
     const name = partitionDirName({ topic, partition })
-    const [current, future] = [this.#table.current.get(name)!, this.#table.futures.get(name)!]
+    const [current, future] = [this.#host.table.current.get(name)!, this.#host.table.futures.get(name)!]
     const home = current.dir
     const target = fileIn(path.dirname(future.dir), name)
     ensureNameFree(this.#host, target, { isRenamed: true })
@@ -83,9 +72,9 @@ export class LogMoves {
       this.#host.guardDir(home, () => current.relocate(home))
       throw error
     }
-    this.#table.futures.delete(name)
-    this.#table.current.set(name, future)
-    this.#table.forgetCounts()
+    this.#host.table.futures.delete(name)
+    this.#host.table.current.set(name, future)
+    this.#host.table.forgetCounts()
     this.#host.retired.removeLater(current.dir, current)
     void this.#host.checkpoints.write('recoveryPoint')
     void this.#host.checkpoints.write('logStart')
@@ -99,16 +88,15 @@ export class LogMoves {
    * metadata already assigns the replica to the destination.
    */
   async promoteFutures(isAssignedDirectory: (future: Log, dirId: string | undefined) => boolean): Promise<void> {
-    for (const [name, future] of [...this.#table.futures]) {
-      if (this.#table.current.has(name) || !isAssignedDirectory(future, this.#host.dirOf(future)?.id)) continue
+    for (const [name, future] of [...this.#host.table.futures]) {
+      if (this.#host.table.current.has(name) || !isAssignedDirectory(future, this.#host.dirOf(future)?.id)) continue
       this.#host.logger.info('completing an interrupted move to another log directory', { dir: future.dir })
       try {
         await whenNotBusy(this.#host.environment, () => future.relocate(fileIn(path.dirname(future.dir), name)))
-        this.#table.futures.delete(name)
-        this.#table.current.set(name, future)
+        this.#host.table.futures.delete(name)
+        this.#host.table.current.set(name, future)
       } catch (error) {
-        if (!(error instanceof DiskError)) throw error
-        this.#host.failDir(future.dir, error)
+        this.#host.failDir(future.dir, asDiskError(error))
       }
     }
   }

@@ -18,8 +18,8 @@ export class RemovalCheckpoints {
   readonly #timers: Timers
   readonly #tasks: Scheduler
   #hasRemovals = false
-  #isPlanned = false
-  #isPausing = false
+  /** True from the planning of a write until the end of the pause after it. */
+  #isBusy = false
 
   constructor(checkpoints: Checkpoints, timers: Timers, tasks: Scheduler) {
     this.#checkpoints = checkpoints
@@ -29,27 +29,18 @@ export class RemovalCheckpoints {
 
   logRemoved(): void {
     this.#hasRemovals = true
-    if (!this.#isPausing) this.#writeSoon()
+    if (!this.#isBusy) this.#writeSoon()
   }
 
   #writeSoon(): void {
-    if (!this.#hasRemovals || this.#isPlanned) return
-    this.#isPlanned = true
+    this.#isBusy = this.#hasRemovals
+    if (!this.#hasRemovals) return
     this.#timers.soon(() => {
-      this.#isPlanned = false
       this.#hasRemovals = false
+      this.#isBusy = !this.#tasks.isStopped
       if (this.#tasks.isStopped) return
       for (const name of OFFSET_CHECKPOINTS) void this.#checkpoints.writeIfRoom(name)
-      this.#pause()
-    })
-  }
-
-  #pause(): void {
-    if (this.#isPausing) return
-    this.#isPausing = true
-    this.#tasks.after(PAUSE_MS, () => {
-      this.#isPausing = false
-      this.#writeSoon()
+      this.#tasks.after(PAUSE_MS, () => this.#writeSoon())
     })
   }
 }

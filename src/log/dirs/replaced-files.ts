@@ -1,4 +1,4 @@
-import { DiskError, type DiskFile, REPLACED, withFile } from '../../base/disk.ts'
+import { asDiskError, DiskError, type DiskFile, REPLACED, withFile } from '../../base/disk.ts'
 import type { Log } from '../log.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { LogEnvironment } from '../shared/environment.ts'
@@ -77,8 +77,7 @@ export class ReplacedFiles {
         setAside.keep(log.dir, { start: baseOffset, end, reason: 'replaced' }, [{ file, baseOffset, copy }])
       })
     } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      logger.error('cannot save the records of a file that was replaced', { file, reason: error.message })
+      logger.error('cannot save the records of a file that was replaced', { file, reason: asDiskError(error).message })
     }
   }
 

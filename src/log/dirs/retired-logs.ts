@@ -1,11 +1,11 @@
 import path from 'node:path'
-import { DiskError, isBusy } from '../../base/disk.ts'
-import type { Scheduler } from '../../base/scheduling/scheduler.ts'
+import { asDiskError, type DiskError, isBusy } from '../../base/disk.ts'
 import { pause } from '../../base/time.ts'
 import { parseDirName, suffixedDirName } from '../file-names.ts'
 import { type DiskWork, removeTree } from '../files/disk-work.ts'
 import type { Log } from '../log.ts'
 import type { LogEnvironment } from '../shared/environment.ts'
+import type { HostCore } from './host.ts'
 import { idOfOriginal, isOriginal, setAsideIfOriginal } from './moved-originals.ts'
 
 /** The pause before the next attempt to rename a directory that is in use. */
@@ -18,14 +18,6 @@ const PATIENCE_MS = 10_000
 
 /** A log is `moved` if its replica is now on another broker, or in another log directory. */
 export type Retirement = 'delete' | 'moved' | 'stray'
-
-export interface RetiredLogsOptions {
-  readonly environment: LogEnvironment
-  readonly tasks: Scheduler
-  /** Returns `log.segment.delete.delay.ms`. */
-  deleteDelayMs(): number
-  onFailure(dir: string, error: DiskError): void
-}
 
 /**
  * Calls `rename`, and retries for a limited time if the directory is in use. When the time is up, throws the last
@@ -48,7 +40,7 @@ export async function whenNotBusy({ timers }: LogEnvironment, rename: () => void
  * open, so this class may have to wait for reads and syncs to finish.
  */
 export class RetiredLogs {
-  readonly #options: RetiredLogsOptions
+  readonly #host: HostCore
   readonly #renaming = new Set<Promise<void>>()
   /**
    * The partition directories that have been renamed and await deletion. Each directory maps to its log if that log is
@@ -62,8 +54,8 @@ export class RetiredLogs {
   /** The first entry is running. One at a time, so that two never work on the same directory. */
   readonly #queue: DiskWork[] = []
 
-  constructor(options: RetiredLogsOptions) {
-    this.#options = options
+  constructor(host: HostCore) {
+    this.#host = host
   }
 
   /**
@@ -79,7 +71,7 @@ export class RetiredLogs {
    * `-stray`.
    */
   pathFor(log: Log, kind: Retirement): string {
-    const { environment } = this.#options
+    const { environment } = this.#host
     const hex =
       kind === 'moved' ? idOfOriginal(environment, log.logEndOffset) : environment.random.bytes(16).toString('hex')
     return path.join(path.dirname(log.dir), suffixedDirName(log, hex, kind === 'stray' ? kind : 'delete'))
@@ -90,7 +82,7 @@ export class RetiredLogs {
    * retried later. The records of a moved log are set aside after the rename, or a kill would leave a log that lacks them.
    */
   retire(log: Log, kind: Retirement): void {
-    const { environment, tasks } = this.#options
+    const { environment, tasks } = this.#host
     if (kind === 'moved') this.#moved.add(log)
     const rename = () => {
       const target = this.pathFor(log, kind === 'moved' && !this.#moved.has(log) ? 'delete' : kind)
@@ -104,7 +96,7 @@ export class RetiredLogs {
       if (!tasks.isStopped) rename()
     })
       .catch((error: unknown) => {
-        if (!isBusy(error)) return this.#failed(log.dir, error)
+        if (!isBusy(error)) return this.#host.failDir(log.dir, asDiskError(error))
         this.#report('rename', log.dir, error)
         this.#keepTrying(log.dir, rename)
       })
@@ -117,10 +109,10 @@ export class RetiredLogs {
    * is closed just before the removal.
    */
   removeLater(dir: string, log?: Log): void {
-    const { environment, tasks, deleteDelayMs } = this.#options
+    const { environment, tasks, config } = this.#host
     this.#deleting.set(dir, log)
     if (tasks.isStopped) return
-    environment.removals.add(deleteDelayMs(), () => this.#enqueue(this.#remove(dir)))
+    environment.removals.add(config['log.segment.delete.delay.ms'], () => this.#enqueue(this.#remove(dir)))
   }
 
   /** Removes the originals of moved logs now, which would otherwise be set aside after their topic is gone. */
@@ -139,12 +131,12 @@ export class RetiredLogs {
    * directories after it restarts.
    */
   close(): void {
-    this.#options.environment.removals.cancel()
+    this.#host.environment.removals.cancel()
     for (const log of this.#deleting.values()) log?.abandon()
   }
 
   #enqueue(work: DiskWork): void {
-    const { environment, tasks } = this.#options
+    const { environment, tasks } = this.#host
     if (this.#queue.push(work) === 1)
       void environment.worker.run(this.#runQueue(), { isWanted: () => !tasks.isStopped })
   }
@@ -158,7 +150,7 @@ export class RetiredLogs {
   }
 
   #setAside(dir: string, log: Log | undefined): DiskWork {
-    return setAsideIfOriginal(this.#options.environment, dir, () => !this.#erased.has(dir), log?.logStartOffset)
+    return setAsideIfOriginal(this.#host.environment, dir, () => !this.#erased.has(dir), log?.logStartOffset)
   }
 
   /** Files that are in use wait for the removal of their directory. */
@@ -166,12 +158,12 @@ export class RetiredLogs {
     try {
       yield* this.#setAside(dir, log)
     } catch (error) {
-      if (!isBusy(error)) this.#failed(dir, error)
+      if (!isBusy(error)) this.#host.failDir(dir, asDiskError(error))
     }
   }
 
   *#remove(dir: string, attempt = 1): DiskWork {
-    const { environment, tasks } = this.#options
+    const { environment, tasks } = this.#host
     const log = this.#deleting.get(dir)
     log?.abandon()
     try {
@@ -183,39 +175,34 @@ export class RetiredLogs {
         tasks.after(PATIENCE_MS, () => this.#enqueue(this.#remove(dir, attempt + 1)))
         return
       }
-      this.#failed(dir, error)
+      this.#host.failDir(dir, asDiskError(error))
     }
     this.#deleting.delete(dir)
     this.#erased.delete(dir)
   }
 
   #keepTrying(dir: string, action: () => void): void {
-    this.#options.tasks.after(PATIENCE_MS, () => {
+    this.#host.tasks.after(PATIENCE_MS, () => {
       if (this.#attempt(dir, action) !== undefined) this.#keepTrying(dir, action)
     })
   }
 
   /**
    * Runs a disk operation on a directory. If the directory is busy, the error is returned so that the caller can retry.
-   * Other disk errors are reported to `onFailure`.
+   * Other disk errors are reported to `failDir`.
    */
   #attempt(dir: string, action: () => void): DiskError | undefined {
     try {
       action()
     } catch (error) {
       if (isBusy(error)) return error
-      this.#failed(dir, error)
+      this.#host.failDir(dir, asDiskError(error))
     }
     return undefined
   }
 
-  #failed(dir: string, error: unknown): void {
-    if (!(error instanceof DiskError)) throw error
-    this.#options.onFailure(dir, error)
-  }
-
   #report(verb: string, dir: string, { code }: DiskError): void {
     const message = `cannot ${verb} the directory of a deleted log; close the program that uses it`
-    this.#options.environment.logger.error(message, { dir, code })
+    this.#host.environment.logger.error(message, { dir, code })
   }
 }

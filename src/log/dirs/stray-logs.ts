@@ -1,11 +1,12 @@
 import type { Offsets } from '../../../protocol/offsets.ts'
-import { type Disk, unlessFailed, withFile } from '../../base/disk.ts'
+import { unlessFailed, withFile } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { silentLogger } from '../../base/logger.ts'
 import { LOG_SUFFIX, PARTITION_METADATA_FILE, parseDirName, segmentFile, type TopicPartition } from '../file-names.ts'
 import { eachBatch, runSync } from '../files/disk-reader.ts'
 import { LogFiles } from '../state/load/log-files.ts'
 import { TopicIdFile } from '../state/side-files/topic-id-file.ts'
+import type { HostCore } from './host.ts'
 import type { LogDir } from './log-dir.ts'
 
 /** A `-stray` directory that holds records. Its name may have only the beginning of a long topic name. */
@@ -22,13 +23,11 @@ export interface Stray extends Readonly<TopicPartition> {
 export class StrayLogs {
   /** The topics that are known to be deleted. It stays undefined on a node that does not recover by itself. */
   deletedTopicIds: ReadonlySet<string> | undefined
-  readonly #disk: Disk
-  readonly #dirs: () => readonly LogDir[]
+  readonly #host: HostCore
   #reported: readonly (Stray & Offsets)[] = []
 
-  constructor(disk: Disk, dirs: () => readonly LogDir[]) {
-    this.#disk = disk
-    this.#dirs = dirs
+  constructor(host: HostCore) {
+    this.#host = host
   }
 
   /** Returns the largest first. */
@@ -37,14 +36,14 @@ export class StrayLogs {
       const parsed = parseDirName(name)
       return parsed?.kind === 'stray' ? unlessFailed([], () => this.#read(fileIn(dir.path, name), parsed)) : []
     }
-    const all = this.#dirs().flatMap((dir) =>
+    const all = this.#host.dirs.online.flatMap((dir) =>
       unlessFailed([], () => dir.partitionDirs()).flatMap((name) => read(dir, name)),
     )
     return all.sort((one, other) => other.sizeBytes - one.sizeBytes)
   }
 
   #read(dir: string, { topic, partition }: TopicPartition): Stray[] {
-    const disk = this.#disk
+    const { disk } = this.#host.environment
     const files = new LogFiles(disk, dir)
     const sizeOf = (base: number) => disk.stat(segmentFile(dir, base, LOG_SUFFIX))?.size ?? 0
     const bases = files.offsets(LOG_SUFFIX).filter((base) => sizeOf(base) > 0)
@@ -59,14 +58,17 @@ export class StrayLogs {
   endOf({ dir, bases }: Stray): { offset: number; epoch: number } {
     const end = { offset: bases.at(-1)!, epoch: -1 }
     unlessFailed(undefined, () => {
-      withFile(this.#disk.open(segmentFile(dir, end.offset, LOG_SUFFIX), { readOnly: true }), (file) => {
-        const reading = eachBatch(0, file.size(), (batch) => {
-          if (!batch.verifyCrc()) return false
-          Object.assign(end, { offset: batch.nextOffset, epoch: batch.partitionLeaderEpoch })
-          return true
-        })
-        runSync(file, reading)
-      })
+      withFile(
+        this.#host.environment.disk.open(segmentFile(dir, end.offset, LOG_SUFFIX), { readOnly: true }),
+        (file) => {
+          const reading = eachBatch(0, file.size(), (batch) => {
+            if (!batch.verifyCrc()) return false
+            Object.assign(end, { offset: batch.nextOffset, epoch: batch.partitionLeaderEpoch })
+            return true
+          })
+          runSync(file, reading)
+        },
+      )
     })
     return end
   }
@@ -80,7 +82,7 @@ export class StrayLogs {
   /** The reported directories that the user has not removed yet. */
   get reported(): (TopicPartition & Offsets & { dir: string; reason: 'stray' })[] {
     return this.#reported
-      .filter(({ dir }) => this.#disk.exists(dir))
+      .filter(({ dir }) => this.#host.environment.disk.exists(dir))
       .map(({ topic, partition, start, end, dir }) => ({ topic, partition, start, end, dir, reason: 'stray' }))
   }
 }

@@ -1,11 +1,11 @@
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { Disk } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
-import { type Logger, silentLogger } from '../../base/logger.ts'
-import type { Scheduler } from '../../base/scheduling/scheduler.ts'
+import { silentLogger } from '../../base/logger.ts'
 import { PARTITION_METADATA_FILE, partitionDirName } from '../file-names.ts'
 import type { Log } from '../log.ts'
 import { TopicIdFile } from '../state/side-files/topic-id-file.ts'
+import type { Host } from './host.ts'
 import type { LogDir } from './log-dir.ts'
 
 /** Two random ids are this similar with a probability below 2^-80. */
@@ -13,10 +13,7 @@ const MAX_DAMAGED_CHARACTERS = 4
 /** The ids of the logs that are created within this time are saved together. */
 const NEW_TOPIC_IDS_MS = 100
 
-interface TopicIdRepairOptions {
-  readonly logger: Logger
-  readonly tasks: Scheduler
-  readonly checkpoints: { writeIfRoom(kind: 'topicId'): Promise<unknown> }
+interface TopicIdRepairOptions extends Pick<Host, 'environment' | 'tasks' | 'checkpoints'> {
   /** Visits the logs of the directories that are online. */
   forEachLog(visit: (log: Log, dir: LogDir) => void): void
 }
@@ -103,7 +100,8 @@ export class TopicIdRepair {
   }
 
   #write(log: Log, topicId: string): void {
-    this.#options.logger.warn('partition.metadata was damaged or missing; restored the topic id', { dir: log.dir })
+    const { logger } = this.#options.environment
+    logger.warn('partition.metadata was damaged or missing; restored the topic id', { dir: log.dir })
     log.writeTopicId(topicId)
   }
 }

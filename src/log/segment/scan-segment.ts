@@ -1,3 +1,4 @@
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { BATCH_OVERHEAD, BatchField, BatchView } from '../../../protocol/records/batch.ts'
 import { hold, release, type SlabPool } from '../../base/slabs.ts'
 import { eachBatch, findBatch, headerAt, type LocatedBatch, type Reading } from '../files/disk-reader.ts'
@@ -6,11 +7,9 @@ import { MAX_RELATIVE_OFFSET } from './indexes/offset-index.ts'
 import type { TruncatedBatches } from './truncated-batches.ts'
 
 /** The bytes [from, to) of a segment file, which hold no valid batch, and the offsets [start, end) that they replace. */
-export interface Stretch {
+export interface Stretch extends Offsets {
   readonly from: number
   readonly to: number
-  readonly start: number
-  readonly end: number
   /** Set if the bytes are valid batches after all, which the other replicas contradict. */
   readonly disowned?: 'records' | 'filler'
 }

@@ -23,6 +23,7 @@ import {
   runSync,
 } from '../files/disk-reader.ts'
 import type { OpenFiles } from '../files/open-files.ts'
+import type { LogHome } from '../files/side-file.ts'
 import { MAX_RELATIVE_OFFSET, OffsetIndex } from './indexes/offset-index.ts'
 import { TimeIndex, type TimestampOffset } from './indexes/time-index.ts'
 import { TxnIndex } from './indexes/txn-index.ts'
@@ -682,6 +683,14 @@ export class Segment {
   removeFiles(): void {
     this.release()
     for (const kind of SEGMENT_SUFFIXES) this.#disk.remove(this.#file(kind))
+  }
+
+  /** Gives up an unfinished copy. The directory of a closed log may belong to another log by now. */
+  discard({ dir, isClosed }: LogHome): void {
+    this.closeFile()
+    if (isClosed) return
+    this.movedTo(dir)
+    this.removeFiles()
   }
 
   /**

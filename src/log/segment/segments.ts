@@ -6,6 +6,9 @@ import type { Segment } from './segment.ts'
 /** With the default index interval, a log of this size has no entry in its offset index. */
 const TINY_LOG_BYTES = 4096
 
+export const sizeOf = (all: readonly { readonly sizeBytes: number }[]): number =>
+  all.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
+
 const hasAborts = (segment: Segment): boolean => segment.txnIndex.count > 0
 
 /**

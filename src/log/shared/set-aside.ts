@@ -1,7 +1,8 @@
 import path from 'node:path'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { assert } from '../../base/assert.ts'
 import { defaultsOf } from '../../base/config.ts'
-import { type Disk, DiskError, knownSpace } from '../../base/disk.ts'
+import { asDiskError, type Disk, knownSpace } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Clock } from '../../base/time.ts'
@@ -54,9 +55,7 @@ const MAX_TOPIC_LENGTH = 180
 const MAX_ENTRIES = 10_000
 
 /** The records from `start` up to, but not including, `end`. */
-export interface CutRecords {
-  readonly start: number
-  readonly end: number
+export interface CutRecords extends Offsets {
   readonly reason: SetAsideReason
 }
 
@@ -222,8 +221,7 @@ export class SetAside {
       try {
         if (entries.size > 0) yield* remove(logDir, entries)
       } catch (error) {
-        if (!(error instanceof DiskError)) throw error
-        this.#logger.warn('cannot remove set-aside records', { dir: logDir, reason: error.message })
+        this.#logger.warn('cannot remove set-aside records', { dir: logDir, reason: asDiskError(error).message })
       }
     }
   }

@@ -138,12 +138,8 @@ export class TailMemory {
     }
   }
 
-  /**
-   * Releases the chunks (buffers of cached batches) that have not been written or read since `beforeMs`.
-   *
-   * @returns whether any chunk is left
-   */
-  evictIdle(beforeMs: number): boolean {
+  /** Releases the chunks (buffers of cached batches) that have not been written or read since `beforeMs`. */
+  evictIdle(beforeMs: number): void {
     for (let chunk = this.#oldest; chunk !== undefined;) {
       const { newer } = chunk
       // `chunk` is the oldest cached chunk of its log, so `evictOldest` removes the right one. Any older chunks of that
@@ -151,7 +147,6 @@ export class TailMemory {
       if (chunk.touchedMs < beforeMs) chunk.tail.evictOldest()
       chunk = newer
     }
-    return this.#oldest !== undefined
   }
 }
 

@@ -102,7 +102,7 @@ export class LogState {
   }
 
   constructor(options: LogStateOptions, loaded: LoadedLog) {
-    const { environment, config, highWatermark = loaded.logStartOffset, onFailure } = options
+    const { environment, config, highWatermark = loaded.survey.logStartOffset, onFailure } = options
     const { survey } = loaded
     this.environment = environment
     this.writeBack = options.writeBack
@@ -115,7 +115,7 @@ export class LogState {
     this.producers = loaded.producers
     this.topicIdFile = new TopicIdFile(survey.home)
     this.tail = new Tail(environment.tails)
-    this.#logStartOffset = loaded.logStartOffset
+    this.#logStartOffset = loaded.survey.logStartOffset
     this.#logEndOffset = loaded.endOffset
     this.writtenEndOffset = loaded.endOffset
     this.gaps = survey.parts.gaps

@@ -5,10 +5,11 @@ import type { AbortedTxn } from '../segment/indexes/txn-index.ts'
 import type { Scan } from '../segment/scan-segment.ts'
 import type { Segment } from '../segment/segment.ts'
 import { type CheckOptions, checkSegment, type LogParts } from './damage/check-segment.ts'
+import type { SnapshotFiles } from './producers/producer-snapshots.ts'
 import { ProducerState } from './producers/producer-state.ts'
 
-/** Returns an empty producer state that can load the snapshots of `producers` without changing it. Release it. */
-export const scratchProducers = ({ environment, segments }: LogParts, { snapshots }: ProducerState): ProducerState =>
+/** Returns an empty producer state that can load the snapshots without changing another state. Release it. */
+export const emptyProducers = ({ environment, segments }: LogParts, snapshots: SnapshotFiles): ProducerState =>
   new ProducerState({
     snapshots,
     segments,

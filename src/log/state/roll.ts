@@ -2,7 +2,7 @@ import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { murmur2 } from '../../../protocol/records/partitioner.ts'
 import { assert } from '../../base/assert.ts'
-import { DiskError } from '../../base/disk.ts'
+import { asDiskError } from '../../base/disk.ts'
 import { Slices } from '../../base/scheduling/slices.ts'
 import { Segment } from '../segment/segment.ts'
 import type { LogEnvironment } from '../shared/environment.ts'
@@ -160,8 +160,7 @@ export class Roller {
       this.#flusher.namesChanged()
       await this.#flusher.flushNames()
     } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      log.fail(error)
+      log.fail(asDiskError(error))
     }
   }
 

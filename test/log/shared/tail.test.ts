@@ -110,10 +110,12 @@ t.test('cached batches that are not read for a while are released', async (t) =>
   const feed = new Feed()
   feed.add(own(20 * KIB), S, 1000)
   feed.add(own(20 * KIB), S, 2000)
-  t.ok(feed.memory.evictIdle(1500))
+  feed.memory.evictIdle(1500)
+  t.ok(feed.memory.pinnedBytes > 0)
   t.equal(feed.tail.read(0, KIB, 2, true), undefined)
   t.ok(feed.tail.read(1, KIB, 2, true))
-  t.notOk(feed.memory.evictIdle(3000))
+  feed.memory.evictIdle(3000)
+  t.notOk(feed.memory.pinnedBytes > 0)
 })
 
 t.test(
@@ -144,7 +146,8 @@ t.test(
     for (let count = 0; count < 3; count++) feed.add(own(20 * KIB), S, 1000)
     nowMs = 2000
     t.ok(feed.tail.read(1, KIB, 3, true))
-    t.ok(feed.memory.evictIdle(1500))
+    feed.memory.evictIdle(1500)
+    t.ok(feed.memory.pinnedBytes > 0)
     t.equal(feed.tail.read(0, KIB, 3, true), undefined)
     t.ok(feed.tail.read(1, KIB, 3, true))
     t.ok(feed.tail.read(2, KIB, 3, true))

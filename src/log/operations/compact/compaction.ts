@@ -9,15 +9,14 @@ import { MAX_RELATIVE_OFFSET, MAX_SEGMENT_BYTES } from '../../segment/indexes/of
 import type { AbortedTxn } from '../../segment/indexes/txn-index.ts'
 import type { Segment } from '../../segment/segment.ts'
 import { loadMaxTimestamps } from '../../segment/segment-age.ts'
+import { sizeOf } from '../../segment/segments.ts'
 import { SuspectedDamage } from '../../segment/suspected-damage.ts'
-import type { Flusher } from '../../state/flusher.ts'
 import type { Job } from '../../state/job-slot.ts'
 import type { LogState } from '../../state/log-state.ts'
 import { segmentOf } from '../../state/roll.ts'
 import { segmentBytes } from '../../topic-config.ts'
+import type { OperationParts } from '../parts.ts'
 import { DamagedTxnIndex, type TxnIndexReader } from '../read/txn-index-reader.ts'
-import type { Examiner } from '../repair/examiner.ts'
-import type { LogTruncator } from '../truncate/log-truncator.ts'
 import { type FilterOptions, filterBatch } from './batch-filter.ts'
 import { BatchReader, CompactionCancelled, type CompactionPace } from './batch-reader.ts'
 import { KeyOffsets } from './key-offsets.ts'
@@ -64,18 +63,14 @@ export class Compaction {
    */
   mayPurge: (end: number) => boolean = () => true
   readonly #log: LogState
-  readonly #truncator: LogTruncator
-  readonly #flusher: Flusher
-  readonly #examiner: Examiner
+  readonly #parts: OperationParts
   readonly #aborts: TxnIndexReader
   #leftFrom: number | undefined
 
-  constructor(log: LogState, truncator: LogTruncator, flusher: Flusher, examiner: Examiner, aborts: TxnIndexReader) {
-    this.#examiner = examiner
+  constructor(parts: OperationParts, aborts: TxnIndexReader) {
+    this.#log = parts.log
+    this.#parts = parts
     this.#aborts = aborts
-    this.#log = log
-    this.#truncator = truncator
-    this.#flusher = flusher
   }
 
   plan(): CompactionPlan {
@@ -90,7 +85,7 @@ export class Compaction {
     // the old value was removed. A damaged log is not compacted at all: the damage may hold a value
     // whose tombstone must stay, or the marker that aborts a newer value.
     const isDamaged = this.#log.damage.ranges.length > 0
-    const safe = Math.min(this.#stableOffset(), this.#flusher.recoveryPoint)
+    const safe = Math.min(this.#stableOffset(), this.#parts.flusher.recoveryPoint)
     const bound = Math.min(safe, segments.active.baseOffset, recent?.baseOffset ?? logEndOffset)
     const to = segments.holding(Math.max(from, bound))?.baseOffset ?? from
     const compacted = sizeOf(segments.all.filter(({ baseOffset }) => baseOffset < from))
@@ -161,7 +156,7 @@ export class Compaction {
     { from, to }: CompactionPlan,
     resources: CompactionResources,
   ): Promise<void> {
-    const reader = new BatchReader(this.#log, job, resources, this.#examiner)
+    const reader = new BatchReader(this.#log, job, resources, this.#parts.examiner)
     await keys.usePages(resources.slices)
     reader.ensureUnchanged()
     const rethrow = (error: unknown): never => {
@@ -170,7 +165,9 @@ export class Compaction {
       if (this.#log.failure === undefined && !(error instanceof SuspectedDamage)) reader.ensureUnchanged()
       throw error
     }
-    const keysEnd = await this.#readKeys(reader, keys, from, to).catch(rethrow)
+    // The table gets each key's newest offset. `keysEnd` is the offset at which it became full, or `to` if all keys fit.
+    const setKey = ({ offset, keyBytes, keyStart, keyEnd }: RecordView) => keys.set(offset, keyBytes!, keyStart, keyEnd)
+    const keysEnd = await this.#visitKeys(reader, from, to, setKey).catch(rethrow)
     await this.#readHeldKeys(reader, keys, from).catch(rethrow)
     const leftovers = new Leftovers(keys, this.#log.tombstonesHeldFrom)
     this.#log.gaps.wasCompacted = true
@@ -179,7 +176,7 @@ export class Compaction {
     // Make the segment swap durable before advancing `compactedTo`. Otherwise a power failure could restore the
     // uncompacted segments, while the log still treats them as compacted. The next compaction could then remove a key's
     // tombstone but keep its old value.
-    await this.#flusher.flushNames()
+    await this.#parts.flusher.flushNames()
     reader.ensureUnchanged()
     this.#log.compactedTo = keysEnd
     this.#log.isHalfCompacted = false
@@ -201,16 +198,6 @@ export class Compaction {
   /** Cancels the running compaction, which then throws CompactionCancelled. A running repair ends too. */
   cancel(): void {
     this.#log.slot.cancelCopying()
-  }
-
-  /**
-   * Reads the records with offsets in [from, to), and stores each key's newest offset in the table `keys`. Returns the
-   * offset at which the table became full, or `to` if all keys fit.
-   */
-  #readKeys(reader: BatchReader, keys: KeyOffsets, from: number, to: number): Promise<number> {
-    return this.#visitKeys(reader, from, to, ({ offset, keyBytes, keyStart, keyEnd }) =>
-      keys.set(offset, keyBytes!, keyStart, keyEnd),
-    )
   }
 
   /** Adds the keys of the tombstones that may have been held back, so that their older records are recognized again. */
@@ -289,11 +276,7 @@ export class Compaction {
         await this.#copyGroup(reader, group, target, filter)
         reader.ensureUnchanged()
       } catch (error) {
-        target.closeFile()
-        if (!this.#log.isClosed) {
-          target.movedTo(this.#log.dir)
-          target.removeFiles()
-        }
+        target.discard(this.#log.home)
         throw error
       }
       if (purgedTo !== undefined) this.#log.purged(purgedTo)
@@ -301,7 +284,7 @@ export class Compaction {
       this.#log.isHalfCompacted = true
       // Replace the old segments with `target`. If this step fails, `target` is not deleted, because it may hold the
       // only copy of the records.
-      this.#log.guard(() => this.#truncator.replace(reader.job, group, target))
+      this.#log.guard(() => this.#parts.truncator.replace(reader.job, group, target))
     }
   }
 
@@ -347,7 +330,7 @@ export class Compaction {
       // Compaction is about to leave an offset gap between two segments. Record that gap first, so that a restart does
       // not mistake it for lost records.
       gaps.allow({ start: from, end: to })
-      await this.#flusher.flushNames()
+      await this.#parts.flusher.flushNames()
       reader.ensureUnchanged()
     }
     // The new segment gets the modification time of the last old segment, because retention uses that time if the
@@ -389,5 +372,3 @@ export class Compaction {
     }
   }
 }
-
-const sizeOf = (segments: readonly Segment[]): number => segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)

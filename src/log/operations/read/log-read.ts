@@ -5,11 +5,13 @@ import { walkRecords } from '../../../../protocol/records/walk.ts'
 import { lend } from '../../../base/slabs.ts'
 import { headerAt, type Reading } from '../../files/disk-reader.ts'
 import type { OffsetPosition } from '../../segment/indexes/offset-index.ts'
+import type { AbortedTxn } from '../../segment/indexes/txn-index.ts'
 import { walk } from '../../segment/locate.ts'
 import { isValidAt } from '../../segment/scan-segment.ts'
 import type { Segment } from '../../segment/segment.ts'
 import type { Segments } from '../../segment/segments.ts'
 import { SuspectedDamage } from '../../segment/suspected-damage.ts'
+import type { TailSlice } from '../../shared/tail.ts'
 import type { LogState } from '../../state/log-state.ts'
 import { ReadChecks } from './read-checks.ts'
 import type { TxnIndexReader } from './txn-index-reader.ts'
@@ -38,10 +40,7 @@ export interface ReadOptions {
   remoteWaitMs?: number | undefined
 }
 
-export interface AbortedTransaction {
-  producerId: number
-  firstOffset: number
-}
+export type AbortedTransaction = Pick<AbortedTxn, 'producerId' | 'firstOffset'>
 
 /** The result of a fetch from a log: bytes of one segment, as they are stored. */
 export interface FetchSlice<Piece = Buffer> {
@@ -58,12 +57,8 @@ export interface FetchSlice<Piece = Buffer> {
 }
 
 /** The bytes that were read from one segment, with their position in the segment file. */
-export interface SegmentSlice<Piece = Buffer> {
+export interface SegmentSlice<Piece = Buffer> extends Omit<TailSlice, 'records'> {
   records: Piece[]
-  bytes: number
-  segment: Segment
-  position: number
-  firstBatchBytes: number
   leftOutBytes?: number
   /**
    * The offset and file position just after the last complete batch that was read from disk. The next sequential read

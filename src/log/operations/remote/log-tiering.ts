@@ -5,10 +5,9 @@ import { runFilesAsync } from '../../files/disk-reader.ts'
 import type { Log } from '../../log.ts'
 import type { LogState } from '../../state/log-state.ts'
 import { intactSnapshot } from '../../state/producers/intact-snapshot.ts'
-import { replayProducers, scratchProducers } from '../../state/replay.ts'
+import { emptyProducers, replayProducers } from '../../state/replay.ts'
+import type { OperationParts } from '../parts.ts'
 import type { FetchSlice, FoundRecord, ReadOptions } from '../read/log-read.ts'
-import type { LogTruncator } from '../truncate/log-truncator.ts'
-import type { Retention } from '../truncate/retention.ts'
 import type { RemoteLogs } from './remote-logs.ts'
 import { type RemoteHistory, saveRangeAhead } from './remote-part.ts'
 
@@ -17,15 +16,13 @@ export class LogTiering {
   readonly #owner: Log
   readonly #remote: () => RemoteLogs
   readonly #log: LogState
-  readonly #retention: Retention
-  readonly #truncator: LogTruncator
+  readonly #parts: OperationParts
 
-  constructor(owner: Log, log: LogState, retention: Retention, truncator: LogTruncator, remote: () => RemoteLogs) {
+  constructor(owner: Log, parts: OperationParts, remote: () => RemoteLogs) {
     this.#remote = remote
     this.#owner = owner
-    this.#log = log
-    this.#retention = retention
-    this.#truncator = truncator
+    this.#log = parts.log
+    this.#parts = parts
   }
 
   uploadedEnd(): number {
@@ -62,7 +59,7 @@ export class LogTiering {
 
   /** Returns the offset below which segments are due to leave the disk. Only a flush saves their leader epochs. */
   planOffload(maxSegments: number): number {
-    const wanted = this.#log.guard(() => this.#retention.localStart(maxSegments))
+    const wanted = this.#log.guard(() => this.#parts.retention.localStart(maxSegments))
     return Math.min(wanted, this.#owner.recoveryPoint)
   }
 
@@ -85,7 +82,7 @@ export class LogTiering {
     const { segments, environment } = this.#log
     const { isSurplus } = segments.first
     const count = segments.all.indexOf(segments.holding(offset) ?? segments.first)
-    const bytes = this.#log.guard(() => this.#truncator.removeOldest(count, true))
+    const bytes = this.#log.guard(() => this.#parts.truncator.removeOldest(count, true))
     if (isSurplus && bytes > 0) environment.removals.runNow()
     return bytes
   }
@@ -122,14 +119,10 @@ export class LogTiering {
 /** Writes the producer snapshot at the base offset of a segment anew, unless damage or a change of the log is in the way. */
 async function rebuildSnapshot(log: LogState, offset: number): Promise<Buffer | undefined> {
   const mark = takeMark()
-  const scratch = scratchProducers(log, log.producers)
-  try {
-    await runFilesAsync(log.environment.files, replayProducers(log, scratch, log.logStartOffset, offset))
-    log.ensureOnline()
-    log.damageChanged()
-    if (!log.changes.since(mark, [...FILE_CHANGES, 'damage'])) scratch.writeSnapshot()
-    return intactSnapshot(log, offset)
-  } finally {
-    scratch.release()
-  }
+  using scratch = emptyProducers(log, log.producers.snapshots)
+  await runFilesAsync(log.environment.files, replayProducers(log, scratch, log.logStartOffset, offset))
+  log.ensureOnline()
+  log.damageChanged()
+  if (!log.changes.since(mark, [...FILE_CHANGES, 'damage'])) scratch.writeSnapshot()
+  return intactSnapshot(log, offset)
 }

@@ -1,18 +1,23 @@
 import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
 import { reads, runAtOnce, runFilesSync } from '../../files/disk-work.ts'
 import type { Job } from '../../state/job-slot.ts'
-import { replayTo, scratchProducers } from '../../state/replay.ts'
-import { COPY_BYTES, type RepairParts, writeAborts } from './segment-repair.ts'
+import { emptyProducers, replayTo } from '../../state/replay.ts'
+import type { OperationParts } from '../parts.ts'
+import { COPY_BYTES, writeAborts } from './segment-repair.ts'
 
 /**
  * Gives a tiered log the producer snapshot at its local start back, and derives the aborts anew until the transactions
  * in that snapshot have ended. The snapshot is written last, so that an interrupted run is repeated.
  */
-export async function restoreFirstSnapshot(parts: RepairParts, job: Job, offset: number, bytes: Buffer): Promise<void> {
+export async function restoreFirstSnapshot(
+  parts: OperationParts,
+  job: Job,
+  offset: number,
+  bytes: Buffer,
+): Promise<void> {
   const { log, roller, flusher } = parts
   const { segments, producers, environment } = log
-  const replayed = scratchProducers(log, producers)
-  using _ = { [Symbol.dispose]: () => replayed.release() }
+  using replayed = emptyProducers(log, producers.snapshots)
   const isOpen = () => replayed.openTransactions.some(({ txnFirstOffset }) => txnFirstOffset! < offset)
   const ensureUsable = (isComplete = true): void => {
     if (!isComplete || !job.hasSlot() || segments.first.baseOffset !== offset || replayed.isPartial)

@@ -13,27 +13,24 @@ import type { CopySource } from '../../state/damage/copies.ts'
 import { type DamagedRange, unreadable } from '../../state/damage/log-damage.ts'
 import type { Job } from '../../state/job-slot.ts'
 import type { ProducerEntry } from '../../state/producers/producer-entry.ts'
-import { replayProducers, scratchProducers } from '../../state/replay.ts'
+import { emptyProducers, replayProducers } from '../../state/replay.ts'
+import type { OperationParts } from '../parts.ts'
 import type { LogReader } from '../read/log-reader.ts'
 import type { ScrubPace } from '../scrub/pace.ts'
 import { type Flaw, SegmentScrub } from '../scrub/segment-scrub.ts'
-import type { Retention } from '../truncate/retention.ts'
 import { restoreFirstSnapshot } from './first-snapshot.ts'
 import { hasRoomToRepair } from './room.ts'
-import { type RepairParts, SegmentRepair } from './segment-repair.ts'
-
-interface Parts extends RepairParts {
-  readonly retention: Retention
-  readonly reader: LogReader
-}
+import { SegmentRepair } from './segment-repair.ts'
 
 const NO_COPIES: CopySource = { read: async (_, end) => ({ batches: [], next: end, isMissing: true }) }
 
 /** Finds the damage of a log, and replaces it with copies (ADR 23). One repair of a log runs at a time. */
 export class Repair {
-  readonly #parts: Parts
+  readonly #parts: OperationParts
+  readonly #reader: LogReader
 
-  constructor(parts: Parts) {
+  constructor(parts: OperationParts, reader: LogReader) {
+    this.#reader = reader
     this.#parts = parts
   }
 
@@ -62,8 +59,8 @@ export class Repair {
 
   /** Reads the oldest segment if retention does not trust its time index. Returns undefined otherwise. */
   readDoubtfulAge(): Promise<void> | undefined {
-    const { log, retention, reader } = this.#parts
-    return log.guard(() => retention.awaitsAge) ? reader.readAge(log.segments.first) : undefined
+    const { log, retention } = this.#parts
+    return log.guard(() => retention.awaitsAge) ? this.#reader.readAge(log.segments.first) : undefined
   }
 
   /** Runs a read on each segment that holds a part of the range. @throws ProtocolError if it is damaged or changes */
@@ -116,15 +113,11 @@ export class Repair {
   /** Returns the producers that had an open transaction at `offset`, as they were then. */
   async openTransactionsAt(offset: number): Promise<ProducerEntry[]> {
     const { log } = this.#parts
-    const replayed = scratchProducers(log, log.producers)
-    try {
-      await log.inSlices(
-        reads(log.environment.files, replayProducers(log, replayed, log.logStartOffset, offset, log.logEndOffset)),
-      )
-      return replayed.openTransactions.map((entry) => entry.copy())
-    } finally {
-      replayed.release()
-    }
+    using replayed = emptyProducers(log, log.producers.snapshots)
+    await log.inSlices(
+      reads(log.environment.files, replayProducers(log, replayed, log.logStartOffset, offset, log.logEndOffset)),
+    )
+    return replayed.openTransactions.map((entry) => entry.copy())
   }
 
   scrub(segment: Segment, pace: ScrubPace, aborts: AbortChecks): Promise<Flaw | undefined> {

@@ -12,28 +12,16 @@ import type { Stretch } from '../../segment/scan-segment.ts'
 import type { Segment } from '../../segment/segment.ts'
 import { SuspectedDamage } from '../../segment/suspected-damage.ts'
 import { type CopySource, isFiller, type Piece } from '../../state/damage/copies.ts'
-import type { Flusher } from '../../state/flusher.ts'
 import type { Job } from '../../state/job-slot.ts'
 import type { LogState } from '../../state/log-state.ts'
 import type { ProducerState } from '../../state/producers/producer-state.ts'
 import { hasGaps } from '../../state/purge.ts'
-import { rebuildIndexes, replayProducers, replayTo, scratchProducers } from '../../state/replay.ts'
-import { type Roller, segmentOf } from '../../state/roll.ts'
+import { emptyProducers, rebuildIndexes, replayProducers, replayTo } from '../../state/replay.ts'
+import { segmentOf } from '../../state/roll.ts'
 import { segmentBytes } from '../../topic-config.ts'
+import type { OperationParts } from '../parts.ts'
 import { readBatches } from '../read/log-read.ts'
-import type { LogTruncator } from '../truncate/log-truncator.ts'
-import type { Examiner } from './examiner.ts'
 import { forgetLostBatches } from './lost-batches.ts'
-
-export interface RepairParts {
-  readonly log: LogState
-  readonly roller: Roller
-  readonly flusher: Flusher
-  readonly truncator: LogTruncator
-  readonly examiner: Examiner
-  /** Called when `compactedTo` was lowered, which its checkpoint file must learn. */
-  onUncompacted(): void
-}
 
 /** Each round replays what was appended during the last one. */
 const MAX_CATCH_UP_ROUNDS = 8
@@ -44,7 +32,7 @@ export const COPY_BYTES = 1024 * 1024
  * replaces the old one, by the same steps as after a compaction.
  */
 export class SegmentRepair {
-  readonly #parts: RepairParts
+  readonly #parts: OperationParts
   readonly #log: LogState
   readonly #old: Segment
   readonly #target: Segment
@@ -65,7 +53,7 @@ export class SegmentRepair {
   /** The first offset that this repair gives up. */
   #firstLost: number | undefined
 
-  constructor(parts: RepairParts, old: Segment, source: CopySource, job: Job) {
+  constructor(parts: OperationParts, old: Segment, source: CopySource, job: Job) {
     const { environment, dir } = parts.log
     this.#parts = parts
     this.#log = parts.log
@@ -81,8 +69,7 @@ export class SegmentRepair {
     this.#ensureUnchanged()
     const log = this.#log
     const end = log.segments.next(this.#old)!.baseOffset
-    const producers = scratchProducers(log, log.producers)
-    using _ = { [Symbol.dispose]: () => producers.release() }
+    using producers = emptyProducers(log, log.producers.snapshots)
     let isWhole: boolean
     try {
       isWhole = await this.#copy(end)
@@ -95,7 +82,7 @@ export class SegmentRepair {
       this.#ensureUnchanged()
       log.environment.disk.setModified(this.#target.path, this.#old.modifiedMs)
     } catch (error) {
-      this.#discard()
+      this.#target.discard(log.home)
       if (!log.isClosed) log.listDamage()
       this.#ensureUnchanged()
       if (error instanceof SuspectedDamage) await this.#parts.examiner.examine(this.#old)
@@ -126,13 +113,6 @@ export class SegmentRepair {
     const result = await this.#log.environment.worker.run(work, { isWanted: () => !this.#hasChanged })
     this.#ensureUnchanged()
     return result as T
-  }
-
-  #discard(): void {
-    this.#target.closeFile()
-    if (this.#log.isClosed) return
-    this.#target.movedTo(this.#log.dir)
-    this.#target.removeFiles()
   }
 
   /** Writes the new segment file. Returns false if it is full before `end`. */
@@ -310,7 +290,7 @@ export class SegmentRepair {
   }
 }
 
-export function* writeAborts({ log, flusher }: RepairParts, aborts: Map<Segment, AbortedTxn[]>): DiskWork {
+export function* writeAborts({ log, flusher }: OperationParts, aborts: Map<Segment, AbortedTxn[]>): DiskWork {
   for (const [segment, aborted] of aborts) {
     log.guard(() => {
       segment.txnIndex.clear()

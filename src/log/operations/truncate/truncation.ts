@@ -13,12 +13,11 @@ import { fits } from '../../shared/space/volumes.ts'
 import { isDoubtful } from '../../state/damage/log-damage.ts'
 import type { LogState } from '../../state/log-state.ts'
 import type { ProducerState } from '../../state/producers/producer-state.ts'
-import { replayProducers, scratchProducers } from '../../state/replay.ts'
+import { emptyProducers, replayProducers } from '../../state/replay.ts'
 import { isCompacted } from '../../topic-config.ts'
+import type { OperationParts } from '../parts.ts'
 import type { RemoteHistory } from '../remote/remote-part.ts'
-import type { Examiner } from '../repair/examiner.ts'
 import { hasRoomToRepair } from '../repair/room.ts'
-import type { LogTruncator } from './log-truncator.ts'
 import { planCut } from './plan-cut.ts'
 
 const SEGMENTS_PER_CUT = 16
@@ -51,21 +50,13 @@ export interface TruncationOptions {
   afterCut?(): void
 }
 
-interface TruncationParts {
-  readonly log: LogState
-  readonly truncator: LogTruncator
-  readonly examiner: Examiner
-  /** False for the metadata log. */
-  readonly hasProducers: boolean
-}
-
 /**
  * One truncation of a log. Reads, copies and syncs come before the cut and leave the records as they are, and the cut
  * is one short step. Many segments go in several cuts. So the log is valid between any two steps, in memory and on the
  * disk, and a replica that becomes leader can give its truncation up.
  */
 export class LogTruncation {
-  readonly #parts: TruncationParts
+  readonly #parts: OperationParts
   readonly #log: LogState
   readonly #options: TruncationOptions
   #aside: SetAsideWriter | undefined
@@ -73,7 +64,7 @@ export class LogTruncation {
   /** The offset to which the next cut will rewind the producer state. A rising high watermark can rule that out. */
   #rewindsTo = Number.POSITIVE_INFINITY
 
-  constructor(parts: TruncationParts, options: TruncationOptions) {
+  constructor(parts: OperationParts, options: TruncationOptions) {
     this.#parts = parts
     this.#log = parts.log
     this.#options = options
@@ -185,7 +176,7 @@ export class LogTruncation {
     const { log, truncator } = this.#parts
     // The first segment stays even if it becomes empty: the log begins there.
     const segment = log.segments.holding(offset - 1) ?? log.segments.first
-    const replayed = scratchProducers(log, log.producers)
+    const replayed = emptyProducers(log, log.producers.snapshots)
     replayed.expirationMs = log.producers.expirationMs
     try {
       const { cut, producers } = yield* this.#plan(segment, offset, replayed)

@@ -1,4 +1,4 @@
-import { type Disk, type DiskFile, withFile } from '../../../base/disk.ts'
+import { type Disk, type DiskFile, unless, withFile } from '../../../base/disk.ts'
 import { isBadBlock } from '../../files/bad-blocks.ts'
 import { indexMemory, type Releasable } from './index-memory.ts'
 
@@ -167,19 +167,16 @@ export abstract class IndexFile implements Releasable {
    */
   protected readLastSlot(): Buffer | undefined {
     if (!this.disk.exists(this.path)) return undefined
-    const file = this.disk.open(this.path, { readOnly: true })
-    try {
+    const read = (file: DiskFile): Buffer | undefined => {
       const slots = Math.floor(file.size() / this.#entryBytes)
       if (slots === 0) return undefined
       const slot = Buffer.alloc(this.#entryBytes)
       file.read((slots - 1) * this.#entryBytes, slot)
       return slot
-    } catch (error) {
-      if (!isBadBlock(error)) throw error
-      return undefined
-    } finally {
-      file.close()
     }
+    return withFile(this.disk.open(this.path, { readOnly: true }), (file) =>
+      unless(isBadBlock, undefined, () => read(file)),
+    )
   }
 
   /** Whether the entries are in memory. */

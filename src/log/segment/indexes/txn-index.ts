@@ -71,7 +71,16 @@ export class TxnIndex {
   }
 
   append(entry: AbortedTxn): void {
-    this.#change(() => this.#append(entry))
+    this.#change(() => {
+      const { count } = this
+      const blocks = this.#all()
+      const at = (count % BLOCK_ENTRIES) * TXN_ENTRY_BYTES
+      if (at === 0) blocks.push(new TxnIndexBlock(this.#memory, count * TXN_ENTRY_BYTES))
+      const last = blocks.at(-1)!
+      this.#load(blocks.length - 1)
+      encode(entry, last.resize(at + TXN_ENTRY_BYTES), at)
+      last.lastOffset = entry.lastOffset
+    })
   }
 
   #change(change: () => void): void {
@@ -91,17 +100,6 @@ export class TxnIndex {
     block.resize(TXN_ENTRY_BYTES).fill(0xff)
     block.lastOffset = Number.POSITIVE_INFINITY
     this.#blocks = [block]
-  }
-
-  #append(entry: AbortedTxn): void {
-    const { count } = this
-    const blocks = this.#all()
-    const at = (count % BLOCK_ENTRIES) * TXN_ENTRY_BYTES
-    if (at === 0) blocks.push(new TxnIndexBlock(this.#memory, count * TXN_ENTRY_BYTES))
-    const last = blocks.at(-1)!
-    this.#load(blocks.length - 1)
-    encode(entry, last.resize(at + TXN_ENTRY_BYTES), at)
-    last.lastOffset = entry.lastOffset
   }
 
   /**
@@ -138,20 +136,18 @@ export class TxnIndex {
 
   /** Removes the transactions whose abort markers are at or above `offset`. */
   truncateTo(offset: number): void {
-    this.#change(() => this.#truncateTo(offset))
-  }
-
-  #truncateTo(offset: number): void {
-    const kept = this.#countBelow(offset)
-    if (kept === this.count) return
-    const blocks = this.#all()
-    for (const block of blocks.splice(Math.ceil(kept / BLOCK_ENTRIES))) block.release()
-    if (kept % BLOCK_ENTRIES > 0) {
-      const last = blocks.at(-1)!
-      last.lastOffset = this.at(kept - 1)!.lastOffset
-      last.resize((kept % BLOCK_ENTRIES) * TXN_ENTRY_BYTES)
-    }
-    this.#persisted = Math.min(this.#persisted, kept)
+    this.#change(() => {
+      const kept = this.#countBelow(offset)
+      if (kept === this.count) return
+      const blocks = this.#all()
+      for (const block of blocks.splice(Math.ceil(kept / BLOCK_ENTRIES))) block.release()
+      if (kept % BLOCK_ENTRIES > 0) {
+        const last = blocks.at(-1)!
+        last.lastOffset = this.at(kept - 1)!.lastOffset
+        last.resize((kept % BLOCK_ENTRIES) * TXN_ENTRY_BYTES)
+      }
+      this.#persisted = Math.min(this.#persisted, kept)
+    })
   }
 
   /** Writes the entries that are not in the index file yet. */

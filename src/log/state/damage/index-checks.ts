@@ -4,13 +4,10 @@ import { OFFSET_INDEX_SUFFIX, segmentFile, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX }
 import { OffsetIndex } from '../../segment/indexes/offset-index.ts'
 import { TimeIndex } from '../../segment/indexes/time-index.ts'
 import { TxnIndex } from '../../segment/indexes/txn-index.ts'
+import type { Segment } from '../../segment/segment.ts'
 import type { AbortChecks } from './abort-checks.ts'
 
-export interface Indexes {
-  readonly offsetIndex: OffsetIndex
-  readonly timeIndex: TimeIndex
-  readonly txnIndex: TxnIndex
-}
+export type Indexes = Pick<Segment, 'offsetIndex' | 'timeIndex' | 'txnIndex'>
 
 /** Returns the indexes of a segment as its files have them, for reading only. */
 export const storedIndexes = (disk: Disk, dir: string, base: number): Indexes => ({

@@ -64,24 +64,20 @@ export class LogDamage {
   readonly losses: LostEnds
   readonly unchecked: UncheckedGaps
   readonly #logger: Logger
-  readonly #segments: Segments
-  readonly #gaps: SegmentGaps
-  readonly #truncated: TruncatedBatches | undefined
+  readonly #parts: Parts
   readonly #file: SideFile<GapList>
   readonly #unansweredFile: SideFile<readonly number[]>
   readonly #proven: Offsets[] = []
   #lastGivenUp: readonly (Offsets & { readonly at: Mark })[] | undefined
   #ranges: readonly DamagedRange[] = []
 
-  constructor(logger: Logger, home: LogHome, { segments, gaps, truncated }: Parts) {
+  constructor(logger: Logger, home: LogHome, parts: Parts) {
     this.#logger = logger
-    this.#segments = segments
-    this.#gaps = gaps
-    this.#truncated = truncated
+    this.#parts = parts
     this.#file = new SideFile(home, SIDE_FILES.damage)
     this.#unansweredFile = new SideFile(home, SIDE_FILES.unanswered)
     this.losses = new LostEnds(home, logger)
-    this.unchecked = gaps.unchecked
+    this.unchecked = parts.gaps.unchecked
   }
 
   /** Returns the ranges that the checkpoint file lists. If the file is damaged too, any offset may be. */
@@ -133,14 +129,14 @@ export class LogDamage {
 
   /** Returns the ranges that the segments have now. */
   find(logStartOffset: number): DamagedRange[] {
-    return this.#segments.all.flatMap((segment) => this.#rangesOf(segment, logStartOffset))
+    return this.#parts.segments.all.flatMap((segment) => this.#rangesOf(segment, logStartOffset))
   }
 
   /** Collects the ranges from the segments, and reports the new ones. Returns whether there are new ones. */
   update(logStartOffset: number): boolean {
     const known = this.#ranges
     this.#ranges = this.find(logStartOffset)
-    if (!this.#ranges.some(({ mayBeCompacted }) => mayBeCompacted)) this.#gaps.endDoubt()
+    if (!this.#ranges.some(({ mayBeCompacted }) => mayBeCompacted)) this.#parts.gaps.endDoubt()
     const added = this.#ranges.filter((range) => !isAmong(range, known))
     if (added.length === 0) return false
     for (const range of added) this.#report(range)
@@ -163,8 +159,8 @@ export class LogDamage {
             : from < to
               ? `no valid batch in the bytes ${from} to ${to - 1}`
               : 'a segment is missing or cut short',
-          mayBeCompacted: isUnproven && end > this.#gaps.doubtedFrom && end <= this.#gaps.doubtedTo,
-          mayBeExpired: isUnproven && segment.sizeBytes === 0 && segment === this.#segments.first,
+          mayBeCompacted: isUnproven && end > this.#parts.gaps.doubtedFrom && end <= this.#parts.gaps.doubtedTo,
+          mayBeExpired: isUnproven && segment.sizeBytes === 0 && segment === this.#parts.segments.first,
         }
       })
       .filter(({ start, end }) => start < end)
@@ -196,7 +192,7 @@ export class LogDamage {
     this.isHalfCopied &&= this.#ranges.length > 0
     const gaps = this.isHalfCopied ? [...this.#ranges, HALF_COPIED] : this.#ranges
     // A start scans the listed ranges again. Without that file, it would take truncated batches there for intact.
-    if (gaps.length > 0) this.#truncated?.syncNow()
+    if (gaps.length > 0) this.#parts.truncated?.syncNow()
     this.#file.saveNow(gaps.length === 0 ? undefined : { gaps, isVerified: !this.#ranges.some(isDoubtful) })
     if (gaps.length === 0) this.#unansweredFile.saveNow(undefined)
   }

@@ -4,12 +4,11 @@ import { CUT_MARK_SUFFIX, syncMarkedCut } from '../../files/cut-mark.ts'
 import type { FilesReading } from '../../files/disk-reader.ts'
 import type { Segment } from '../../segment/segment.ts'
 import type { Segments } from '../../segment/segments.ts'
-import type { LogEnvironment } from '../../shared/environment.ts'
 import { preallocatedBytes } from '../../shared/space/volumes.ts'
 import type { TopicConfig } from '../../topic-config.ts'
 import { SnapshotFiles } from '../producers/producer-snapshots.ts'
-import { ProducerState } from '../producers/producer-state.ts'
-import { replayProducers } from '../replay.ts'
+import type { ProducerState } from '../producers/producer-state.ts'
+import { emptyProducers, replayProducers } from '../replay.ts'
 import { segmentOf } from '../roll.ts'
 import { restoreEpochs } from './epoch-recovery.ts'
 import { finishInterrupted } from './interrupted.ts'
@@ -28,7 +27,6 @@ export interface LoadOptions extends SurveyOptions {
 export interface LoadedLog {
   survey: Survey
   producers: ProducerState
-  logStartOffset: number
   endOffset: number
   recoveryPoint: number
   /** True if the directory did not exist. */
@@ -64,7 +62,6 @@ export function* loadLog(options: LoadOptions): FilesReading<LoadedLog> {
 /** Acts on the survey of a log. */
 class Loader {
   readonly #options: LoadOptions
-  readonly #environment: LogEnvironment
   readonly #files: LogFiles
   readonly #survey: Survey
   readonly #segments: Segments
@@ -76,22 +73,14 @@ class Loader {
   #latestStart = Number.POSITIVE_INFINITY
 
   constructor(options: LoadOptions, files: LogFiles, survey: Survey) {
-    const { environment, producerIdExpirationMs = 86_400_000 } = options
     this.#options = options
-    this.#environment = environment
     this.#files = files
     this.#survey = survey
     this.#segments = survey.parts.segments
     this.#snapshots = new SnapshotFiles(survey.home)
     this.#snapshots.load([...files.names])
-    this.#producers = new ProducerState({
-      snapshots: this.#snapshots,
-      segments: this.#segments,
-      clock: environment.clock,
-      logger: environment.logger,
-      expirationMs: producerIdExpirationMs,
-      memory: environment.producerMemory,
-    })
+    this.#producers = emptyProducers(survey.parts, this.#snapshots)
+    this.#producers.expirationMs = options.producerIdExpirationMs ?? 86_400_000
   }
 
   /** Removes the files that belong to no segment of the log. */
@@ -115,7 +104,7 @@ class Loader {
       for (const base of files.offsets(suffix).filter((base) => !bases.has(base))) {
         const file = files.pathOf(nameOf(base, LOG_SUFFIX))
         if (suffix === OFFSET_INDEX_SUFFIX)
-          this.#environment.logger.warn('a segment is missing; removed its indexes', { file })
+          this.#options.environment.logger.warn('a segment is missing; removed its indexes', { file })
         files.remove(nameOf(base, suffix))
       }
     }
@@ -127,7 +116,7 @@ class Loader {
     if (filled.length === 0) return
     for (const segment of filled) segment.closeFile()
     const files = filled.map(({ path: file, baseOffset }) => ({ file, baseOffset }))
-    this.#environment.setAside.keep(this.#options.dir, { start: segments[0]!.baseOffset, end, reason }, files)
+    this.#options.environment.setAside.keep(this.#options.dir, { start: segments[0]!.baseOffset, end, reason }, files)
   }
 
   /** Returns true if the producer state now covers the unflushed segments. */
@@ -165,7 +154,7 @@ class Loader {
   #dropAll(): void {
     const { checkpointedStart: logStartOffset, facts, parts, hasForeignFiles } = this.#survey
     const fields = { dir: this.#options.dir, logStartOffset }
-    this.#environment.logger.warn('the log ends below its start offset; emptied it to begin there', fields)
+    this.#options.environment.logger.warn('the log ends below its start offset; emptied it to begin there', fields)
     const all = [...this.#segments.all]
     const haveReturned = hasForeignFiles || (facts.clean && facts.lastWriter === 'us')
     this.#setAside(all, this.#readEndOffset(), haveReturned ? 'returned' : 'outdated')
@@ -224,20 +213,20 @@ class Loader {
     damage.save()
     if (parts.gaps.doubtedTo > 0) parts.gaps.saveNow()
     // Until its hole is listed, the next start would take this file for a roll that a power failure has torn.
-    if (madeUp === this.#segments.first) this.#environment.disk.open(madeUp.path, { create: true }).close()
+    if (madeUp === this.#segments.first) this.#options.environment.disk.open(madeUp.path, { create: true }).close()
     if (facts.clean && facts.lastWriter === 'us')
       damage.losses.noteReturned({ start: facts.recoveryPoint, end: endOffset })
     damage.losses.expect(survey.formerOffsets(endOffset))
     if (endOffset < facts.recoveryPoint) {
+      const { logger } = this.#options.environment
       const fields = { dir: this.#options.dir, endOffset, recoveryPoint: facts.recoveryPoint }
-      this.#environment.logger.error('records are missing: the log ends below its recovery point', fields, 'damage')
+      logger.error('records are missing: the log ends below its recovery point', fields, 'damage')
     }
     this.#producers.isPartial &&= damage.ranges.length > 0
     this.#assertSound()
     return {
       survey,
       producers: this.#producers,
-      logStartOffset,
       endOffset,
       recoveryPoint: facts.clean ? endOffset : Math.min(facts.recoveryPoint, endOffset),
       isNew: this.#files.isNew,

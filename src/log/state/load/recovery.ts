@@ -12,7 +12,7 @@ import type { CutRecords } from '../../shared/set-aside.ts'
 import type { TopicConfig } from '../../topic-config.ts'
 import type { LogParts } from '../damage/check-segment.ts'
 import type { ProducerState } from '../producers/producer-state.ts'
-import { rebuildIndexes, replayProducers, scratchProducers } from '../replay.ts'
+import { emptyProducers, rebuildIndexes, replayProducers } from '../replay.ts'
 import type { LeaderEpochs } from '../side-files/leader-epochs.ts'
 import type { Survey, ValidEnd } from './survey.ts'
 
@@ -47,7 +47,7 @@ export class Recovery {
     const { segments, epochs } = this.#log
     const producers = this.#producers
     const [first] = unflushed
-    const scratch = scratchProducers(this.#log, producers)
+    const scratch = emptyProducers(this.#log, producers.snapshots)
     for (const segment of segments.all) {
       if (segment === first) break
       if (suspects.has(segment)) yield* this.#recoverAlone(segment, scratch)

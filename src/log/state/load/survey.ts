@@ -115,8 +115,7 @@ export class Survey {
     const facts = { ...given, logStartOffset }
     this.facts = facts
     truncated?.load(names, { isOutdated: facts.lastWriter === 'others' })
-    this.txnChecksums = new TxnIndexChecksums(home)
-    this.txnChecksums.load(names)
+    this.txnChecksums = new TxnIndexChecksums(home, names)
     this.damage = new LogDamage(environment.logger, home, this.parts)
     this.listed = this.damage.load(names)
     this.mark = facts.isMetadataLog ? undefined : new FirstSegmentMark(home, names)

@@ -116,14 +116,14 @@ export class ProducerState {
    * Validates a batch against its producer's earlier batches in this log, and throws if the batch must be refused. The
    * producer state is not changed.
    */
-  check(batch: BatchView, origin: AppendOrigin): void {
+  check(batch: BatchView, origin: Exclude<AppendOrigin, 'replication'>): void {
     const entry = this.#producers.get(batch.producerId)
     if (origin === 'client') this.#checkPending(entry, batch)
     if (entry === undefined) return
-    this.#checkEpoch(entry, batch, origin)
+    if (batch.producerEpoch < entry.epoch) throw staleEpoch(batch.producerId, batch.producerEpoch, entry.epoch)
     if (batch.isControl) return
     if (origin === 'client') checkSequence(entry, batch)
-    if (entry.txnFirstOffset !== undefined && !batch.isTransactional && origin !== 'replication') {
+    if (entry.txnFirstOffset !== undefined && !batch.isTransactional) {
       throw new ProtocolError(
         ErrorCode.INVALID_TXN_STATE,
         `producer ${batch.producerId} sent a non-transactional batch while its transaction is open`,
@@ -195,17 +195,6 @@ export class ProducerState {
         `the marker's coordinator epoch ${coordinatorEpoch} is older than the current epoch ${entry.coordinatorEpoch}`,
       )
     }
-  }
-
-  #checkEpoch(entry: ProducerEntry, batch: BatchView, origin: AppendOrigin): void {
-    if (batch.producerEpoch >= entry.epoch) return
-    if (origin !== 'replication') throw staleEpoch(batch.producerId, batch.producerEpoch, entry.epoch)
-    this.#logger.warn('the log has a batch of a stale producer epoch', {
-      producerId: batch.producerId,
-      epoch: batch.producerEpoch,
-      known: entry.epoch,
-      offset: batch.baseOffset,
-    })
   }
 
   /**
@@ -392,6 +381,10 @@ export class ProducerState {
     this.#undo.reset(this.#endOffset)
     this.#memory?.release(this)
     this.#memory = undefined
+  }
+
+  [Symbol.dispose](): void {
+    this.release()
   }
 
   /** Apache Kafka asks only for the age of the last record, and so forgets a producer in the middle of a backfill. */

@@ -32,11 +32,7 @@ export class Verifications {
    * returned.
    */
   start(wanted: Verification): Verification {
-    const pending = this.#pending.get(wanted.producerId)
-    if (pending === undefined) {
-      this.#pending.set(wanted.producerId, wanted)
-      return wanted
-    }
+    const pending = this.#pending.getOrInsert(wanted.producerId, wanted)
     if (wanted.epoch > pending.epoch) {
       pending.epoch = wanted.epoch
       pending.lowestSequence = wanted.lowestSequence

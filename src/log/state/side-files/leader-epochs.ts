@@ -129,11 +129,6 @@ export class LeaderEpochs {
     return this.#entries.findLast((entry) => entry.startOffset <= offset)?.epoch
   }
 
-  /** Returns the largest epoch below `epoch`. */
-  previous(epoch: number): number | undefined {
-    return this.#entries.findLast((entry) => entry.epoch < epoch)?.epoch
-  }
-
   /** Returns whether the checkpoint file is out of date for the leader epochs that begin below `endOffset`. */
   isUnsaved(endOffset: number): boolean {
     return this.#unsavedBelow(endOffset) !== undefined

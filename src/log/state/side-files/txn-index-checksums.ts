@@ -8,13 +8,10 @@ import type { Segment } from '../../segment/segment.ts'
  */
 export class TxnIndexChecksums {
   readonly #file: SideFile<ReadonlyMap<number, number>>
-  #loaded: ReadonlyMap<number, number> | undefined
+  readonly #loaded: ReadonlyMap<number, number> | undefined
 
-  constructor(home: LogHome) {
+  constructor(home: LogHome, names: ReadonlySet<string>) {
     this.#file = new SideFile(home, SIDE_FILES.txnChecksums)
-  }
-
-  load(names: ReadonlySet<string>): void {
     this.#loaded = this.#file.read(names)
   }
 

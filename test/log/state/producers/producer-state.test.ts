@@ -39,7 +39,7 @@ class World {
     return BatchView.at(made)
   }
 
-  append(spec: BatchSpec, origin: AppendOrigin = 'client'): BatchView {
+  append(spec: BatchSpec, origin: Exclude<AppendOrigin, 'replication'> = 'client'): BatchView {
     const view = this.view(spec)
     this.state.check(view, origin)
     this.#take(view)
@@ -223,16 +223,12 @@ t.test(
   },
 )
 
-t.test(
-  'appends by coordinators skip the sequence check, and replicated appends also skip the producer epoch check',
-  async (t) => {
-    const w = new World()
-    w.append({ baseSequence: 0, producerEpoch: 2 })
-    w.append({ baseSequence: 9, producerEpoch: 2 }, 'coordinator')
-    fails(t, 47, () => w.append({ baseSequence: 9, producerEpoch: 1 }, 'coordinator'))
-    w.append({ baseSequence: 99, producerEpoch: 1 }, 'replication')
-  },
-)
+t.test('appends by coordinators skip the sequence check, but not the producer epoch check', async (t) => {
+  const w = new World()
+  w.append({ baseSequence: 0, producerEpoch: 2 })
+  w.append({ baseSequence: 9, producerEpoch: 2 }, 'coordinator')
+  fails(t, 47, () => w.append({ baseSequence: 9, producerEpoch: 1 }, 'coordinator'))
+})
 
 t.test(
   'the first unstable offset is the start of the oldest transaction that has no transaction marker below the high watermark',

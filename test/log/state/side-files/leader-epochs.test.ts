@@ -92,7 +92,6 @@ t.test('the end offset of an epoch is the start offset of the next epoch', async
   t.same(epochs().cache.endOffsetFor(0, 0), { epoch: -1, endOffset: -1 })
   t.equal(cache.epochAt(25), 3)
   t.equal(cache.epochAt(5), undefined)
-  t.equal(cache.previous(5), 3)
 })
 
 t.test('saved leader epochs are read back from the checkpoint file', async (t) => {
