@@ -508,8 +508,8 @@ export class LogManager {
     for (const kind of ['recoveryPoint', 'logStart', 'highWatermark'] as const) await this.checkpoints.write(kind)
     // A start compares this file with the lists of gaps, which are up to date now. It must have our checksum, and the
     // offset that closing has given a half-compacted log.
-    const hasCompacted = [...this.#table.every()].some(({ compactedTo }) => compactedTo !== undefined)
-    if (hasCompacted || this.#dirs.online.some((dir) => dir.wasFromOthers('compaction')))
+    const hasLists = this.#table.every().some((log) => log.compactedTo !== undefined || log.segments.length > 1)
+    if (hasLists || this.#dirs.online.some((dir) => dir.wasFromOthers('compaction')))
       await this.checkpoints.writeIfRoom('compaction')
     await this.topicIds.save()
     for (const dir of this.#dirs.online) this.#guardDir(dir.path, () => dir.writeCleanShutdownMarker(brokerEpoch))

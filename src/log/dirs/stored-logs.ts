@@ -86,6 +86,7 @@ export function readFacts(disk: Disk, dir: StoredDir, { clean, hadTiering }: { c
     syncedEpoch: syncedEpochs.get(key),
     logStartOffset: logStarts.get(key) ?? 0,
     hasLogStarts: dir.wasIntact('logStart'),
+    hasCompactions: dir.wasIntact('compaction'),
     // Tiered logs are always listed, and others only if they begin inside a segment. After a clean shutdown, a start
     // below the first segment that nothing explains is taken for a hole, which gives no records up either.
     mayBeTiered: logStarts.get(key) === 0 || (logStarts.has(key) && (!clean || hadTiering)),

@@ -1,4 +1,4 @@
-import { rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
@@ -36,6 +36,26 @@ t.test('a compaction by Apache Kafka before our last clean stop puts no loss in 
   })
   await using broker = await start(dir)
   t.match(await broker.findings(), [{ kind: 'log-damaged' }])
+})
+
+t.test('without an intact cleaner-offset-checkpoint, a list from before a compaction proves no loss', async (t) => {
+  const cut = (file: string) => truncateSync(file, 5)
+  for (const spoil of [rmSync, truncateSync, cut]) {
+    const dir = temporaryDir()
+    const list = join(dir, 'prices-0/segment-gap-checkpoint')
+    const writer = await start(dir)
+    for (const key of 'abbcd') await writer.produce('prices', [{ key, value: Buffer.alloc(400_000) }])
+    await writer.stop()
+    const earlier = readFileSync(list)
+    const cleaner = await start(dir)
+    await cleaner.clock.advance('1s')
+    await cleaner.stop()
+    writeFileSync(list, earlier)
+    spoil(join(dir, 'cleaner-offset-checkpoint'))
+    await using broker = await start(dir)
+    t.strictSame(await broker.findings(), [])
+    t.equal((await broker.messages('prices')).length, 4)
+  }
 })
 
 t.test('a single replica serves a gap in doubt, and the commands name it until its file is removed', async (t) => {

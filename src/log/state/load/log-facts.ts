@@ -11,6 +11,8 @@ export interface LogFacts {
   readonly compactedTo: number
   /** True if the checkpoint of the log start offsets was intact, so that a missing entry means something too. */
   readonly hasLogStarts: boolean
+  /** The same for the checkpoint of the compactions. */
+  readonly hasCompactions: boolean
   /** The leader epoch of the record before the recovery point, if the checkpoint names it. */
   readonly syncedEpoch: number | undefined
   /** True if the last compaction may have been another program's, which leaves the list of gaps outdated. */
@@ -29,6 +31,7 @@ export const NO_FACTS: LogFacts = {
   highWatermark: 0,
   compactedTo: 0,
   hasLogStarts: false,
+  hasCompactions: false,
   syncedEpoch: undefined,
   isCompactedByOthers: false,
   mayBeTiered: false,

@@ -172,7 +172,7 @@ export class Survey {
       lastWriter,
       isCompactedByOthers,
       list,
-      isOfLastCompaction: gaps.compactedTo === compactedTo,
+      isOfLastCompaction: this.facts.hasCompactions && gaps.compactedTo === compactedTo,
       differences,
       hasKnownDamage,
     })
