@@ -1,3 +1,7 @@
+import { unlessFailed } from '../../../src/base/disk.ts'
+import { CHECKPOINTS } from '../../../src/log/dirs/stored-dir.ts'
+import { recordedTopicIds } from '../../../src/log/dirs/topic-ids.ts'
+import { PARTITION_METADATA_FILE } from '../../../src/log/file-names.ts'
 import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import type { SimNode } from '../sim-node.ts'
 import { must } from '../violation.ts'
@@ -64,16 +68,26 @@ export class CopyChecker implements Checker {
   /**
    * Returns whether the node's disk may become `after`: each record that is committed, or about to be, must keep
    * an intact copy if it has one. One node must also keep the whole metadata log, since voters do not piece a log together.
+   * A copy counts only on a disk that still has its topic id.
    */
   allows(node: SimNode, after: MemoryDisk): boolean {
     const others = this.#world.nodes.filter((other) => other !== node).map(({ disk }) => disk)
     return [...this.#commits.logs.values()].every((log) => {
       const { name } = log
-      const disks = [...others, after]
+      const disks = [...others, after].filter((disk) => name === METADATA_LOG || this.#hasTopicId(disk, name))
       if (name === METADATA_LOG && disks.every((disk) => this.missing(log, [disk]).length > 0)) return false
       const missing = this.missing({ name, records: [...log.records, ...this.#commits.awaitingCommit(name)] }, disks)
       return missing.length === 0 || !missing.some(this.#census.inLog(node.disk, log.name))
     })
+  }
+
+  #hasTopicId(disk: MemoryDisk, name: string): boolean {
+    const textOf = (file: string) => unlessFailed('', () => disk.readFile(`${DATA_DIR}/${file}`).toString())
+    return (
+      /topic_id: [\w-]{22}/.test(textOf(`${name}/${PARTITION_METADATA_FILE}`)) ||
+      recordedTopicIds(textOf(CHECKPOINTS.topicId).split('\n')).has(name) ||
+      this.missing(this.#commits.logs.get(METADATA_LOG)!, [disk]).length === 0
+    )
   }
 
   /**

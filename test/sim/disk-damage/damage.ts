@@ -45,6 +45,8 @@ function kindOfFile(path: string): string {
 
 /** Damages disks. Each damage is first tried on a copy of the disk, and left out if it would take a last intact copy. */
 export class Damage {
+  /** Set in a run in which no node may report damage. */
+  mustLookIntact = false
   readonly #world: World
   readonly #random: SeededRandom
   readonly #copies: CopyChecker
@@ -58,6 +60,8 @@ export class Damage {
   readonly #lostAborts = new Set<SimNode>()
   readonly #lostChecksums = new Set<SimNode>()
   readonly #unlinked = new Map<string, { node: SimNode; bootCount: number }>()
+  /** By node and compacted log. */
+  readonly #falseWitnesses = new Map<string, 'list' | 'index'>()
 
   constructor(world: World, copies: CopyChecker, logs: ReadonlyMap<string, ReferenceLog>, undecidable: Undecidable) {
     this.#world = world
@@ -103,7 +107,8 @@ export class Damage {
     const kind = only ?? random.pick(FILE_DAMAGE)
     const at = this.#position(node.disk.peek(path))
     const change = this.#fileChange(node, path, kind, at)
-    if (!change || !this.#apply(node, kind, path, change, ` at ${at} of ${node.disk.stat(path)!.size}`)) return
+    if (!change || (this.mustLookIntact && this.#fakesLoss(node, path, kind))) return
+    if (!this.#apply(node, kind, path, change, ` at ${at} of ${node.disk.stat(path)!.size}`)) return
     this.#world.count(`file: ${file}`)
     if (kind === 'earlier file' && file.endsWith('-checkpoint')) this.#world.count(`outdated: ${file}`)
     const log = this.#logs.get(path.split('/').at(-2)!)
@@ -113,6 +118,17 @@ export class Damage {
     if (log?.isCompacted && kind === 'earlier file' && logOfSegment(path)) log.mayHaveDeletedValues = true
     if (log && log.name !== METADATA_LOG && kind === 'flipped bit' && isInLastEpoch(node.disk.peek(path), at))
       this.#undecidable.add(this.#copies.missing(log, [node.disk]), 'the last batch of a log has a flipped epoch')
+  }
+
+  /** An index from before a compaction, beside a list that lacks its gap, is just what a cut segment leaves (ADR 26). */
+  #fakesLoss({ host }: SimNode, path: string, kind: FileDamage): boolean {
+    const name = path.split('/').at(-2)!
+    const isIndex = kind === 'earlier file' && path.endsWith('index')
+    if (!this.#logs.get(name)?.isCompacted || !(isIndex || path.endsWith(SIDE_FILES.gaps.name))) return false
+    const witness = isIndex ? 'index' : 'list'
+    if (this.#falseWitnesses.getOrInsert(`${host}:${name}`, witness) === witness) return false
+    this.#world.count('left out: side files would show a lost segment')
+    return true
   }
 
   /** Takes back the writes to one segment that have replaced bytes of `earlier`. */

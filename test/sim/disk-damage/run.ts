@@ -71,6 +71,7 @@ class DamageRun {
     this.clients = new Clients(world, plan, this.#commits)
     this.#kind = world.random.pick(KINDS)
     this.#operator.isForbidden = this.#kind === 'side files'
+    this.#damage.mustLookIntact = this.#operator.isForbidden
     if (this.#operator.isForbidden) forbidAlarms(world)
   }
 
