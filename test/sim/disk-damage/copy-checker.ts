@@ -86,7 +86,7 @@ export class CopyChecker implements Checker {
     return (
       /topic_id: [\w-]{22}/.test(textOf(`${name}/${PARTITION_METADATA_FILE}`)) ||
       recordedTopicIds(textOf(CHECKPOINTS.topicId).split('\n')).has(name) ||
-      this.missing(this.#commits.logs.get(METADATA_LOG)!, [disk]).length === 0
+      this.missing(this.#commits.logs.get(METADATA_LOG) ?? new ReferenceLog(METADATA_LOG), [disk]).length === 0
     )
   }
 
