@@ -1,6 +1,7 @@
 import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { decodeGapList, encodeGapList } from '../../../protocol/checkpoint/segment-gaps.ts'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { temporaryDir } from '../../temporary-dir.ts'
 import { run as runProgram } from '../broker-process.ts'
@@ -56,6 +57,17 @@ t.test('without an intact cleaner-offset-checkpoint, a list from before a compac
     t.strictSame(await broker.findings(), [])
     t.equal((await broker.messages('prices')).length, 4)
   }
+})
+
+t.test('an emptied segment is damage in the files of a release that wrote no cleaner-offset-checkpoint', async (t) => {
+  const dir = await withEmptiedSegment(async (dir) => {
+    const list = join(dir, 'prices-0/segment-gap-checkpoint')
+    const gaps = decodeGapList(readFileSync(list, 'utf8')).gaps.filter(({ end, start }) => start !== end)
+    writeFileSync(list, encodeGapList({ gaps, isVerified: true }))
+    rmSync(join(dir, 'cleaner-offset-checkpoint'))
+  })
+  await using broker = await start(dir)
+  t.match(await broker.findings(), [{ kind: 'log-damaged' }])
 })
 
 t.test('a single replica serves a gap in doubt, and the commands name it until its file is removed', async (t) => {

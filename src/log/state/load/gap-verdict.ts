@@ -13,7 +13,7 @@ export type Difference =
 export interface GapCase extends Pick<LogFacts, 'clean' | 'lastWriter' | 'isCompactedByOthers'> {
   /** An outdated list is from before the last compaction in `cleaner-offset-checkpoint`. */
   readonly list: 'unverified' | 'outdated' | 'current'
-  /** True if that checkpoint is intact, and the list has exactly its offset. */
+  /** True if the list has exactly the offset of that checkpoint, and the checkpoint is not known to be lost. */
   readonly isOfLastCompaction: boolean
   readonly differences: ReadonlySet<Difference>
   readonly hasKnownDamage: boolean

@@ -172,7 +172,7 @@ export class Survey {
       lastWriter,
       isCompactedByOthers,
       list,
-      isOfLastCompaction: this.facts.hasCompactions && gaps.compactedTo === compactedTo,
+      isOfLastCompaction: gaps.isOfLastCompaction(this.facts),
       differences,
       hasKnownDamage,
     })

@@ -4,6 +4,7 @@ import { SIDE_FILES } from '../../file-names.ts'
 import { type LogHome, SideFile } from '../../files/side-file.ts'
 import type { Segment } from '../../segment/segment.ts'
 import type { Segments } from '../../segment/segments.ts'
+import type { LogFacts } from '../load/log-facts.ts'
 import { UncheckedGaps } from './unchecked-gaps.ts'
 
 /**
@@ -34,6 +35,7 @@ export class SegmentGaps {
   #legal: readonly Offsets[] = []
   #trusted: Offsets[] | undefined
   #compactedTo = 0
+  #namesCompaction = false
   #isUnsaved = false
 
   constructor(home: LogHome, segments: Segments) {
@@ -47,7 +49,9 @@ export class SegmentGaps {
     const list = this.#file.read(names)
     const entries = list?.gaps ?? []
     this.#legal = entries.filter(({ start, end }) => start < end)
-    this.#compactedTo = entries.find(({ start, end }) => start === end)?.end ?? 0
+    const compaction = entries.find(({ start, end }) => start === end)
+    this.#compactedTo = compaction?.end ?? 0
+    this.#namesCompaction = compaction !== undefined
     const named = entries.filter(({ start, end }) => start > end)
     // The topic's settings are not known yet, and a list without names would pass for current at any later time.
     this.#namesSegments = named.length > 0 || (!list?.isVerified && this.#segments.count > 1)
@@ -55,8 +59,9 @@ export class SegmentGaps {
     return list?.isVerified ?? false
   }
 
-  get compactedTo(): number {
-    return this.#compactedTo
+  /** Earlier releases wrote neither `END END` nor `cleaner-offset-checkpoint` before the first compaction. */
+  isOfLastCompaction({ compactedTo, hasCompactions }: Pick<LogFacts, 'compactedTo' | 'hasCompactions'>): boolean {
+    return this.#compactedTo === compactedTo && (hasCompactions || !this.#namesCompaction)
   }
 
   /** Returns whether the file is from before the compaction that has ended at `offset`. */
@@ -207,7 +212,8 @@ export class SegmentGaps {
   }
 
   get #list(): GapList {
-    const compacted = this.#compactedTo > 0 ? [{ start: this.#compactedTo, end: this.#compactedTo }] : []
+    const to = this.#compactedTo
+    const compacted = to > 0 || this.#namesSegments ? [{ start: to, end: to }] : []
     const named = (this.#namesSegments ? this.#segments.all : []).map((one) => ({
       start: one.baseOffset + (one === this.#segments.active ? 0 : one.sizeBytes) + 1,
       end: one.baseOffset,
