@@ -5,7 +5,7 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { EMPTY_BYTES } from '../../protocol/schema/types.ts'
 import type { Offset } from '../base/brand.ts'
-import type { Disk } from '../base/disk.ts'
+import { syncFile } from '../base/disk.ts'
 import { NetworkError } from '../base/network.ts'
 import type { Timer } from '../base/time.ts'
 import type { LogEnvironment } from '../log/shared/environment.ts'
@@ -493,12 +493,3 @@ function withRecords(body: FetchResponse, records: readonly Buffer[]): FetchResp
 }
 
 const dirsOf = (files: readonly string[]): string[] => [...new Set(files.map((file) => path.dirname(file)))]
-
-async function syncFile(disk: Disk, name: string): Promise<void> {
-  const file = disk.open(name)
-  try {
-    await file.syncAsync()
-  } finally {
-    file.close()
-  }
-}

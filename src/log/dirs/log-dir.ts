@@ -6,7 +6,7 @@ import {
 } from '../../../protocol/checkpoint/meta-properties.ts'
 import { encodeOffsetCheckpoint, withChecksum } from '../../../protocol/checkpoint/offset-checkpoint.ts'
 import { DecodeError } from '../../../protocol/errors.ts'
-import { asDiskError, type Disk, DiskError, type Lock, unless } from '../../base/disk.ts'
+import { asDiskError, type Disk, DiskError, type Lock, syncFile, unless } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import type { Logger } from '../../base/logger.ts'
 import { readLimited } from '../../base/read-limited.ts'
@@ -145,12 +145,7 @@ export class LogDir extends StoredDir {
   }
 
   async syncMeta(): Promise<void> {
-    const file = this.disk.open(fileIn(this.path, META_FILE))
-    try {
-      await file.syncAsync()
-    } finally {
-      file.close()
-    }
+    await syncFile(this.disk, fileIn(this.path, META_FILE))
     await this.disk.syncDirAsync(this.path)
   }
 
