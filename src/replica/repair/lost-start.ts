@@ -50,9 +50,10 @@ export function beginAt(log: Log, logStartOffset: number, logger: Logger): void 
 export async function followRetention(peers: PeerReader, partition: Partition): Promise<boolean> {
   const { log } = partition
   if (!isDeleted(log.config)) return false
-  const start = log.logStartOffset
-  const first = await firstOffsetElsewhere(peers, partition, { start, end: log.highWatermark })
-  if (first <= start) return false
+  const { logStartOffset: start, highWatermark: end } = log
+  const first = await firstOffsetElsewhere(peers, partition, { start, end })
+  // No replica has named `end` as its start. One of Apache Kafka may as well end below it.
+  if (first <= start || first === end) return false
   for (const brokerId of peers.othersOf(partition))
     if (!(await peers.read(brokerId, partition, first - 1))?.isOutside) return false
   return !log.isClosed && first <= log.highWatermark && log.advanceLogStart(first)

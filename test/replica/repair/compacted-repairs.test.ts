@@ -490,6 +490,20 @@ t.test('it keeps its start if the first record of another replica is damaged, an
   t.same([log.damage.ranges.length, log.logStartOffset], [1, 0])
 })
 
+t.test('it keeps its start if the others lag, and do not say where they begin, as in Apache Kafka', async (t) => {
+  const { c, log } = await withLaterStarts('compact,delete', [1, 1])
+  c.node(1).onAnswer = () => ({ logStartOffset: -1 })
+  c.node(1).onFetch = (request) => {
+    // The logs of the others end at offset 5.
+    const asked = request.topics[0]!.partitions[0]!
+    if (asked.fetchOffset > 5) Object.assign(asked, { fetchOffset: 1000 })
+    return request
+  }
+  await damage(c, 1, 3)
+  await c.run(10_000)
+  t.same([log.damage.ranges.length, log.logStartOffset], [1, 0])
+})
+
 t.test('it keeps its start without retention, and a copy that has replaced nothing leaves no trace', async (t) => {
   const { c, log } = await withLaterStarts('compact', [1, 1])
   await damage(c, 1, 3)
