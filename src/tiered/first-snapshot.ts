@@ -5,7 +5,7 @@ import type { Log } from '../log/log.ts'
 import type { TieringContext } from './context.ts'
 import { unavailable } from './failures.ts'
 import { piecesFrom } from './metadata/lineage.ts'
-import { entryOf, producersAfter } from './scrub/salvage.ts'
+import { allProducersAfter, entryOf } from './scrub/salvage.ts'
 import { READ_BYTES } from './scrub/verify.ts'
 
 /** Derives the lost producer snapshot at the local start of a log from the store (ADR 28). */
@@ -16,11 +16,11 @@ export async function restoreFirstSnapshot(context: TieringContext, log: Log): P
   const last = piecesFrom(catalog, epochs, logStartOffset).findLast(
     (piece) => piece.end <= end && piece.end > piece.segment.endOffset,
   )
-  const before = last && (await producersAfter(context, { log: catalog, epochs, logStartOffset }, last.segment))
-  if (before?.isComplete === false) throw unavailable(`the store has lost the producer state at offset ${last!.end}`)
+  const before = last && (await allProducersAfter(context, { log: catalog, epochs, logStartOffset }, last.segment))
+  if (last && !before) throw unavailable(`the store has lost the producer state at offset ${last.end}`)
   // The segments of this replica may begin at other offsets than those in the store.
   const from = last?.end ?? logStartOffset
-  const snapshot = from === end ? before!.snapshot! : await openAfter(log, before?.snapshot, from, end)
+  const snapshot = from === end ? before! : await openAfter(log, before, from, end)
   await log.repair.restoreFirstSnapshot(end, snapshot)
 }
 

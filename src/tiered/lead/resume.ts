@@ -11,9 +11,9 @@ import { unavailable } from '../failures.ts'
 import type { Catalog } from '../metadata/catalog.ts'
 import { lastEpochOf, piecesFrom, type StoredLog, storedLog, uploadedEnd } from '../metadata/lineage.ts'
 import { readLogStart } from '../owner/log-starts.ts'
-import { isRehearsalUnderWay } from '../owner/notes.ts'
+import { isRehearsalUnderWay, notesIn, RESTORING_NOTE } from '../owner/notes.ts'
 import { REQUEST_MS } from '../ports.ts'
-import { producersAfter } from '../scrub/salvage.ts'
+import { allProducersAfter, producersAfter } from '../scrub/salvage.ts'
 
 /** Returns the stored log if it goes on behind the leader's, and the leader has no record of a later epoch. */
 export function storedBeyond(catalog: Catalog, { log, leaderEpoch }: Partition): StoredLog | undefined {
@@ -80,8 +80,14 @@ async function historyOf(
   const catalog = context.metadata.known(last)
   const offset = last.endOffset + 1
   const known = doubts.get(partition)
-  const { snapshot, isComplete } = await producersAfter(context, { log: catalog, epochs, logStartOffset: start }, last)
-  if (!isComplete && !(known?.offset === offset && known.isAccepted)) {
+  const part = { log: catalog, epochs, logStartOffset: start }
+  // A restore begins without the last snapshot only with --accept-loss.
+  const isRestoring = notesIn(context.cluster.image()).has(RESTORING_NOTE)
+  const snapshot =
+    isRestoring || (known?.offset === offset && known.isAccepted)
+      ? (await producersAfter(context, part, last)).snapshot
+      : await allProducersAfter(context, part, last)
+  if (snapshot === undefined) {
     if (known?.offset !== offset) doubts.set(partition, { offset, isAccepted: false })
     const command = `${clusterCommands().giveUpStored(partition.topic)} --execute`
     throw unavailable(

@@ -26,6 +26,7 @@ export const INDEX_INTERVAL_BYTES = 64 * 1024
 const MAGIC_AT = 16
 /** A new leader serves no client while it downloads them. */
 const MAX_REPLAYED_SEGMENTS = 3
+const REPLAY_PAUSE_MS = { first: 1000, max: 15 * 60_000 }
 
 /** Offsets of a log. `segment` had them, unless none is listed. */
 export interface Wreck extends Offsets {
@@ -62,10 +63,33 @@ export interface Producers {
   readonly isComplete: boolean
 }
 
+type StoredPart = Pick<Wreck, 'log' | 'epochs'> & { readonly logStartOffset: number }
+
+const failedReplays = new WeakMap<RemoteSegment, { readonly atMs: number; readonly pauseMs: number }>()
+
+/**
+ * Like `producersAfter`, but returns undefined for an incomplete state. Callers repeat it until an operator acts, so it
+ * downloads segments again only at growing intervals.
+ */
+export async function allProducersAfter(
+  context: TieringContext,
+  part: StoredPart,
+  segment: RemoteSegment,
+): Promise<Buffer | undefined> {
+  const { clock } = context
+  const failed = failedReplays.get(segment)
+  const isDue = failed === undefined || clock.monotonicMs() - failed.atMs >= failed.pauseMs
+  const { snapshot, isComplete } = await producersAfter(context, part, segment, isDue ? MAX_REPLAYED_SEGMENTS : 0)
+  if (isComplete) return snapshot
+  const pauseMs = failed ? Math.min(2 * failed.pauseMs, REPLAY_PAUSE_MS.max) : REPLAY_PAUSE_MS.first
+  if (isDue) failedReplays.set(segment, { atMs: clock.monotonicMs(), pauseMs })
+  return undefined
+}
+
 /** Returns the producer state at the end of a segment, which it reads if the snapshot is lost. */
 export async function producersAfter(
   context: TieringContext,
-  { log, epochs, logStartOffset }: Pick<Wreck, 'log' | 'epochs'> & { readonly logStartOffset: number },
+  { log, epochs, logStartOffset }: StoredPart,
   segment: RemoteSegment,
   mayRead = MAX_REPLAYED_SEGMENTS,
 ): Promise<Producers> {
@@ -101,8 +125,8 @@ async function salvageAfter(
     if (stored.sizeBytes < segment.sizeBytes) plan.isAfterDamage = true
   }
   const saved = await plan.finish()
-  const snapshot = (await unlessLost(segment && loadSnapshot(context, segment))) ?? saved.snapshot
-  return { ...saved, wreck, snapshot, hasAllOpen: plan.hasAllOpen }
+  const atEnd = segment?.endOffset === end - 1 ? await unlessLost(loadSnapshot(context, segment)) : undefined
+  return { ...saved, wreck, snapshot: atEnd ?? saved.snapshot, hasAllOpen: plan.hasAllOpen }
 }
 
 async function addIntact(context: TieringContext, segment: RemoteSegment, plan: Plan): Promise<void> {

@@ -13,6 +13,9 @@ import { verifySegment } from './verify.ts'
 /** Bounds the answer when a whole store is gone. */
 const MAX_LOSSES = 1000
 
+/** The reason for each segment that is lost or damaged. */
+type Flaws = ReadonlyMap<RemoteSegment, string>
+
 type Task = Exclude<StoreTask, { kind: 'take-over' | 'purge' }>
 
 /** Compares the store with the metadata of the partitions that this broker leads, for `odradek scrub`. */
@@ -62,17 +65,33 @@ export class StoreScrub {
     const lacking = () => {
       const intact = new Catalog(log)
       for (const segment of metadata.known(log).finished) if (!flaws.has(segment)) intact.assume(segment)
-      const listedEnd = Math.max(log.localLogStartOffset, ...[...flaws.keys()].map(({ endOffset }) => endOffset + 1))
-      return gapsIn(intact, log.epochs.entries, log.logStartOffset, Math.min(listedEnd, log.logEndOffset))
+      const { epochs, logStartOffset, localLogStartOffset: localStart, logEndOffset } = log
+      const listedEnd = Math.max(localStart, ...[...flaws.keys()].map(({ endOffset }) => endOffset + 1))
+      const gone = gapsIn(intact, epochs.entries, logStartOffset, localStart)
+      return [gone, gapsIn(intact, epochs.entries, localStart, Math.min(listedEnd, logEndOffset))] as const
     }
-    const before = lacking()
+    const before = lacking().flat()
     if (before.length === 0) return
     await this.#mend(partition)
-    const gaps = lacking()
+    const [gone, local] = lacking()
+    const gaps = [...gone, ...local]
     if (partition.leaderEpoch !== leaderEpoch || log.isClosed) throw unavailable('its leader has changed meanwhile')
     this.round.repaired += before.filter(({ start }) => !gaps.some((gap) => gap.start === start)).length
+    // Nothing is given up while a listed loss has a copy, and the upload of these copies may wait for just that.
+    const awaitGiveUp = gone.length > 0 && log.tiering.lacksFirstSnapshot
+    await this.#report(partition, gone, flaws, 0)
+    if (!awaitGiveUp) await this.#report(partition, local, flaws, local[0]?.start ?? 0)
+  }
+
+  /** A segment is salvaged only from `floor` to the end of its last gap, or it would hide records that have a copy. */
+  async #report(partition: Partition, gaps: readonly Range[], flaws: Flaws, floor: number): Promise<void> {
+    const { topic, index } = partition
+    const clip = ({ start, end }: Range) => ({
+      start: Math.max(start, floor),
+      end: Math.min(end, gaps.findLast((gap) => gap.start < end)!.end),
+    })
     for (const gap of gaps) {
-      for (const loss of await this.#lossesIn(partition, gap, flaws)) {
+      for (const loss of await this.#lossesIn(partition, gap, flaws, clip)) {
         if (this.round.losses.length < MAX_LOSSES) this.round.losses.push({ topic, partition: index, ...loss })
         else this.round.moreLosses++
       }
@@ -113,7 +132,7 @@ export class StoreScrub {
   }
 
   /** Narrows a range without an intact segment to the batches that are lost, and gives them up if the task says so. */
-  async #lossesIn(partition: Partition, gap: Range, flaws: ReadonlyMap<RemoteSegment, string>) {
+  async #lossesIn(partition: Partition, gap: Range, flaws: Flaws, clip: (part: Range) => Range) {
     const { log } = partition
     const catalog = this.#context.metadata.known(log)
     const epochs = log.epochs.entries
@@ -122,8 +141,8 @@ export class StoreScrub {
     const losses: Omit<RemoteLoss, 'topic' | 'partition'>[] = []
     for (const { start, end, segment } of parts.sort((one, other) => one.start - other.start)) {
       const reason = (segment && flaws.get(segment)) ?? 'no segment is listed'
-      const from = segment === undefined ? start : segment.startOffset
-      const saved = await salvage(this.#context, { log: catalog, epochs, segment, start: from, end })
+      const offsets = clip({ start: segment?.startOffset ?? start, end })
+      const saved = await salvage(this.#context, { log: catalog, epochs, segment, ...offsets })
       const isGivenUp = this.#task.kind === 'accept-loss' && start < uploadedEnd(catalog, log)
       if (isGivenUp) await giveUp(this.#context, saved)
       for (const range of saved.lost.length > 0 ? saved.lost : [{ start, end: start }])
