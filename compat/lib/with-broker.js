@@ -2,10 +2,11 @@
 // written in JavaScript. Usage:
 //   node with-broker.js [-c KEY=VALUE]... COMMAND [ARGUMENT]...
 // The command finds BOOTSTRAP_SERVERS, RESTART_COMMAND and DATA_DIR in its environment, as broker.js describes them. If
-// BOOTSTRAP_SERVERS is set already, that broker is used.
+// BOOTSTRAP_SERVERS is set already, that broker is used. Otherwise EMPTY_BATCHES_SCRIPT is the path of empty-batches.js.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
+import { fileURLToPath } from 'node:url'
 import { startBroker } from './broker.js'
 
 /**
@@ -41,6 +42,7 @@ async function runWithBroker(command, config) {
     BOOTSTRAP_SERVERS: broker.bootstrap,
     RESTART_COMMAND: restarts.command,
     DATA_DIR: broker.dataDir,
+    EMPTY_BATCHES_SCRIPT: fileURLToPath(new URL('empty-batches.js', import.meta.url)),
   })
   restarts.server.close()
   if (code !== 0) console.log(`# log of the broker:\n#   ${broker.recentLog().replaceAll('\n', '\n#   ')}`)

@@ -1,13 +1,13 @@
 // Tests that each client library can read the records that the other client libraries have written, with every
 // compression codec. Also tests that the broker stores each batch with the codec that its producer used.
 import assert from 'node:assert/strict'
+import { writeEmptyBatches } from '../../lib/empty-batches.js'
 import { eventually, run, Skip, scenario } from '../../lib/runner.js'
 import { batchesOnDisk, CODECS } from '../../lib/segments.js'
 import { createTopic } from '../../lib/topics.js'
 import * as kafkajs from '../kafkajs/client.js'
 import * as kcat from '../kcat/client.js'
 import * as platformatic from '../platformatic/client.js'
-import { writeEmptyBatches } from './empty-batches.js'
 
 const clients = [kafkajs, kcat, platformatic]
 const filler = 'the quick brown fox jumps over the lazy dog. '.repeat(10)
@@ -187,22 +187,18 @@ scenario('a client can describe the groups of other clients', async ({ bootstrap
 
 scenario(
   'each client reads a compacted log with many empty batches to its end, with and without read_committed',
-  async ({ bootstrap, broker, unique }) => {
+  async ({ bootstrap, broker }) => {
     if (broker.external) throw new Skip('Apache Kafka lets kafkajs wait at a segment that ends in an empty batch')
-    const topic = unique('emptied')
-    const { committed, all } = await writeEmptyBatches(broker, topic, 70)
-    for (const [isCommitted, expected] of [
-      [true, committed],
-      [false, all],
-    ]) {
+    const { topic, levels } = await writeEmptyBatches(broker)
+    for (const [level, expected] of Object.entries(levels)) {
+      const isCommitted = level === 'read_committed'
       const read = { bootstrap, topic, count: expected.length }
       const values = (records) => records.map(({ value }) => String(value))
       const byKafkajs = await kafkajs.consume({ ...read, consumerOptions: { readUncommitted: !isCommitted } })
       assert.deepEqual(values(byKafkajs), expected, 'kafkajs')
       const byPlatformatic = await platformatic.consume({ ...read, stream: { isolationLevel: Number(isCommitted) } })
       assert.deepEqual(values(byPlatformatic), expected, 'platformatic')
-      const level = `isolation.level=read_${isCommitted ? '' : 'un'}committed`
-      const byKcat = await kcat.kcat(bootstrap, ['-C', '-eq', '-t', topic, '-X', level])
+      const byKcat = await kcat.kcat(bootstrap, ['-C', '-eq', '-t', topic, '-X', `isolation.level=${level}`])
       assert.deepEqual(byKcat.trim().split('\n'), expected, 'kcat')
     }
   },

@@ -6,5 +6,6 @@ import "os"
 func main() {
 	registerFranz()
 	registerSarama()
+	registerEmptyBatches()
 	os.Exit(run("go", os.Args[1:]))
 }

@@ -8,6 +8,7 @@ command -v go >/dev/null || { echo "go is not installed: see https://go.dev/dl/"
 [ "${1:-}" != helper ] || exec helper/run.sh
 go build -o target/scenarios .
 status=0
-node ../../lib/with-broker.js -c transaction.abort.timed.out.transaction.cleanup.interval.ms=500 target/scenarios "$@" || status=1
+node ../../lib/with-broker.js -c transaction.abort.timed.out.transaction.cleanup.interval.ms=500 -c log.cleaner.backoff.ms=200 \
+  target/scenarios "$@" || status=1
 [ $# != 0 ] || [ -n "${BOOTSTRAP_SERVERS:-}" ] || helper/run.sh || status=1
 exit $status

@@ -32,6 +32,7 @@ public class Scenarios {
             Runner.scenario("groups: two members, then one, with " + assignor.getSimpleName(), () -> group(assignor));
         }
         Runner.scenario("groups: a consumer continues at the committed offsets after a restart", Scenarios::resume);
+        Runner.scenario("consume: reads a compacted log with many empty batches to its end", Scenarios::emptyBatches);
         AdminScenarios.register();
         TransactionScenarios.register();
         StreamsScenario.register();
@@ -98,6 +99,21 @@ public class Scenarios {
         }
         var received = Clients.records(topic, "read_uncommitted").stream().map(ConsumerRecord::value).toList();
         Runner.assertEquals(values, received, "values in order");
+    }
+
+    /** Reads a new log of lib/empty-batches.js at both isolation levels. */
+    private static void emptyBatches() throws Exception {
+        String script = System.getenv("EMPTY_BATCHES_SCRIPT");
+        if (script == null) throw new Runner.Skip("only the suite's own broker gets this log");
+        var writer = new ProcessBuilder("node", script).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        var lines = writer.inputReader().readAllLines();
+        Runner.assertEquals(0, writer.waitFor(), "exit code of " + script);
+        Runner.assertEquals(2, lines.size(), "isolation levels");
+        for (String line : lines) {
+            var words = List.of(line.split(" "));
+            var values = Clients.records(words.get(0), words.get(1)).stream().map(ConsumerRecord::value).toList();
+            Runner.assertEquals(words.subList(2, words.size()), values, words.get(1));
+        }
     }
 
     private static KafkaConsumer<String, String> member(String group, String topic, Class<?> assignor) {

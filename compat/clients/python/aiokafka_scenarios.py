@@ -12,7 +12,7 @@ from aiokafka.coordinator.assignors.sticky.sticky_assignor import StickyPartitio
 from aiokafka.errors import ProducerFenced, TopicAlreadyExistsError, for_code
 
 from records import CODECS, RECORDS, TIMESTAMP_MS, assert_codec
-from runner import BOOTSTRAP, numbered, restart_broker, scenario, unique
+from runner import BOOTSTRAP, empty_batches, numbered, restart_broker, scenario, unique
 
 CLIENT = f"aiokafka {__version__}"
 
@@ -251,3 +251,10 @@ async def restart() -> None:
         await asyncio.to_thread(restart_broker, "SIGKILL")
         await produce(topic, [b"after"], producer)
     await eventually_committed(topic, [b"before", b"after"])
+
+
+@scenario(f"{CLIENT}: reads a compacted log with many empty batches to its end")
+async def compacted() -> None:
+    for topic, level, expected in empty_batches():
+        found = await values(topic, level)
+        assert found == expected, f"{level}: {found} instead of {expected}"

@@ -16,7 +16,7 @@ from confluent_kafka import (
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewPartitions, NewTopic
 
 from records import CODECS, RECORDS, TIMESTAMP_MS, assert_codec
-from runner import BOOTSTRAP, eventually_equal, numbered, restart_broker, scenario, unique
+from runner import BOOTSTRAP, empty_batches, eventually_equal, numbered, restart_broker, scenario, unique
 
 CLIENT = f"confluent-kafka {version()}"
 ADMIN = AdminClient({"bootstrap.servers": BOOTSTRAP, "log_level": 0})
@@ -286,3 +286,10 @@ def restart() -> None:
     produce(topic, [b"after"], producer)
     producer.commit_transaction()
     eventually_committed(topic, [b"before", b"after"])
+
+
+@scenario(f"{CLIENT}: reads a compacted log with many empty batches to its end")
+def compacted() -> None:
+    for topic, level, expected in empty_batches():
+        found = values(topic, level)
+        assert found == expected, f"{level}: {found} instead of {expected}"

@@ -11,7 +11,7 @@ from kafka.errors import ProducerFencedError, TopicAlreadyExistsError
 from kafka.version import __version__
 
 from records import CODECS, RECORDS, TIMESTAMP_MS, assert_codec
-from runner import BOOTSTRAP, eventually_equal, numbered, restart_broker, scenario, unique
+from runner import BOOTSTRAP, empty_batches, eventually_equal, numbered, restart_broker, scenario, unique
 
 CLIENT = f"kafka-python {__version__}"
 
@@ -249,3 +249,10 @@ def restart() -> None:
         produce(topic, [b"after"], producer)
         producer.commit_transaction()
     eventually_committed(topic, [b"before", b"after"])
+
+
+@scenario(f"{CLIENT}: reads a compacted log with many empty batches to its end")
+def compacted() -> None:
+    for topic, level, expected in empty_batches():
+        found = values(topic, level)
+        assert found == expected, f"{level}: {found} instead of {expected}"

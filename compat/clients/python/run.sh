@@ -4,5 +4,5 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 source ../../lib/venv.sh
-exec node ../../lib/with-broker.js -c transaction.abort.timed.out.transaction.cleanup.interval.ms=500 \
+exec node ../../lib/with-broker.js -c transaction.abort.timed.out.transaction.cleanup.interval.ms=500 -c log.cleaner.backoff.ms=200 \
   target/bin/python -B scenarios.py "$@"

@@ -57,6 +57,15 @@ def restart_broker(signal: str) -> None:
     subprocess.run(["bash", "-c", command], env={**os.environ, "SIGNAL": signal}, check=True)
 
 
+def empty_batches() -> list[tuple[str, str, list[bytes]]]:
+    """Writes a new log of lib/empty-batches.js. Returns the topic, the level and the values of each isolation level."""
+    script = os.environ.get("EMPTY_BATCHES_SCRIPT")
+    if not script:
+        raise Skip("only the suite's own broker gets this log")
+    lines = subprocess.check_output(["node", script]).strip().split(b"\n")
+    return [(topic.decode(), level.decode(), values) for topic, level, *values in map(bytes.split, lines)]
+
+
 def _failure(body: Callable) -> str | Skip | None:
     """Returns why the scenario has failed or is skipped."""
     result: list[str | Skip | None] = []

@@ -1,11 +1,13 @@
-// Runs the commands of src/main.rs against three nodes.
+// Runs the commands of src/main.rs against three nodes, or against one broker.
 import assert from 'node:assert/strict'
 import { randomInt } from 'node:crypto'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { Program } from '../../../test/node/broker-process.ts'
-import { eventually, run, scenario } from '../../lib/runner.js'
+import { startBroker } from '../../lib/broker.js'
+import { writeEmptyBatches } from '../../lib/empty-batches.js'
+import { eventually, run, Skip, scenario } from '../../lib/runner.js'
 import { batchesOnDisk, CODECS } from '../../lib/segments.js'
 import { harmsOf, recordsOf, withThreeNodes } from '../../lib/three-nodes.js'
 
@@ -76,5 +78,17 @@ scenario('transactions: an abort hides its records and offsets, and a commit sho
 scenario('admin: topics, configs, partitions, records and groups', () =>
   onCluster({}, (nodes) => finish(start(nodes, 'admin'))),
 )
+
+scenario('consume: reads a compacted log with many empty batches to its end', async () => {
+  const broker = await startBroker({ config: { ...CONFIG, 'log.cleaner.backoff.ms': '200' } })
+  if (broker.external) throw new Skip("only the suite's own broker gets this log")
+  const { topic, levels } = await writeEmptyBatches(broker)
+  for (const [level, expected] of Object.entries(levels)) {
+    const reader = start({ bootstrap: [broker.bootstrap] }, 'read', topic, level)
+    await finish(reader)
+    assert.deepEqual(linesOf(reader), expected, level)
+  }
+  await broker.stop()
+})
 
 await run('rust', { ownNodes: true, deadlineMs: 240_000 })

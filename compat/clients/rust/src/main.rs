@@ -1,15 +1,15 @@
-//! The client of ../scenarios.js. Its arguments are a command, the bootstrap servers, and the command's own argument.
+//! The client of ../scenarios.js. Its arguments are a command, the bootstrap servers, and the command's own arguments.
 //! A command panics if its result is wrong.
 use futures_executor::block_on;
 use rdkafka::admin::{AdminClient, AdminOptions, AlterConfig, NewPartitions, NewTopic};
 use rdkafka::admin::{ResourceSpecifier, TopicReplication};
 use rdkafka::client::DefaultClientContext;
 use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer};
-use rdkafka::error::RDKafkaErrorCode;
+use rdkafka::error::{KafkaError, RDKafkaErrorCode};
 use rdkafka::message::{Header, Headers, OwnedHeaders, OwnedMessage};
 use rdkafka::producer::{FutureProducer, FutureRecord, Producer};
 use rdkafka::{ClientConfig, Message, Offset, TopicPartitionList};
-use std::thread::{spawn, JoinHandle};
+use std::thread::{JoinHandle, spawn};
 use std::time::Duration;
 
 const POLL: Duration = Duration::from_millis(100);
@@ -23,6 +23,7 @@ fn main() {
         "records" => records(&config, &args[3]),
         "produce" => produce(&config),
         "consume" => consume(&config, &args[3]),
+        "read" => read(&config, &args[3], &args[4]),
         "transactions" => transactions(&config),
         "admin" => admin(&config),
         other => panic!("there is no command {other}"),
@@ -115,6 +116,15 @@ fn consume(config: &ClientConfig, protocol: &str) {
         }
     }
     consumer.commit_consumer_state(CommitMode::Sync).unwrap();
+}
+
+/// Prints the values of a topic with one partition, up to its end.
+fn read(config: &ClientConfig, topic: &str, level: &str) {
+    let consumer =
+        member_of(config.clone().set("isolation.level", level).set("enable.partition.eof", "true"), level, topic);
+    for message in consumer.iter().take_while(|message| !matches!(message, Err(KafkaError::PartitionEOF(_)))) {
+        println!("{}", value_of(&message.unwrap()));
+    }
 }
 
 /// Copies `orders` to `invoices` in a transaction that is aborted, and then in one that is committed.
