@@ -96,7 +96,7 @@ const REMEDIES = {
     librdkafka: 'Set isolation.level=read_committed.',
     kafkajs: 'Create the consumer without readUncommitted.',
     Platformatic: 'Create the consumer without isolationLevel.',
-    'kafka-go': 'Give the Reader IsolationLevel: kafka.ReadCommitted.',
+    'kafka-go': 'The Reader of kafka-go returns aborted records even with ReadCommitted. Read with franz-go or Sarama.',
     Sarama: 'Set Consumer.IsolationLevel = sarama.ReadCommitted.',
     'franz-go': 'Use the option kgo.FetchIsolationLevel(kgo.ReadCommitted()).',
     aiokafka: "Create the consumer with isolation_level='read_committed'.",

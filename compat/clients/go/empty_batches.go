@@ -5,8 +5,10 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"time"
 
 	"github.com/IBM/sarama"
+	"github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -14,9 +16,7 @@ func registerEmptyBatches() {
 	const title = ": reads a compacted log with many empty batches to its end"
 	register("franz-go"+title, func(ctx context.Context) { readEmptyBatches(ctx, franzFirst) })
 	register("sarama"+title, func(ctx context.Context) { readEmptyBatches(ctx, saramaFirst) })
-	register("kafka-go"+title, func(context.Context) {
-		panic(skip("its Reader panics on this log, also on Apache Kafka; see FINDINGS.md"))
-	})
+	register("kafka-go"+title, func(ctx context.Context) { readEmptyBatches(ctx, kafkaGoFirst) })
 }
 
 // firstValues reads that many values from the start of partition 0.
@@ -58,6 +58,24 @@ func saramaFirst(ctx context.Context, topic string, committed bool, count int) (
 	defer partition.Close()
 	for range count {
 		values = append(values, string(receive(ctx, partition.Messages()).Value))
+	}
+	return values
+}
+
+// kafkaGoFirst leaves out the markers and the aborted record, which the Reader returns on any broker (FINDINGS.md).
+func kafkaGoFirst(ctx context.Context, topic string, committed bool, count int) (values []string) {
+	config := kafka.ReaderConfig{Brokers: []string{bootstrap}, Topic: topic, MaxWait: 100 * time.Millisecond}
+	if committed {
+		config.IsolationLevel = kafka.ReadCommitted
+	}
+	reader := kafka.NewReader(config)
+	defer reader.Close()
+	for len(values) < count {
+		message := get(reader.ReadMessage(ctx))
+		isMarker, value := message.Key[0] == 0, string(message.Value)
+		if !isMarker && !(committed && value == "aborted") {
+			values = append(values, value)
+		}
 	}
 	return values
 }

@@ -1,4 +1,4 @@
-import type { BatchView } from '../../../protocol/records/batch.ts'
+import { BATCH_OVERHEAD, type BatchView } from '../../../protocol/records/batch.ts'
 import { assert } from '../../base/assert.ts'
 import type { FileRange } from '../../base/chunks.ts'
 import { type Disk, DiskError, type DiskFile, isDiskFull } from '../../base/disk.ts'
@@ -101,6 +101,8 @@ export class Segment {
   readonly damage = new SegmentDamage()
   /** True if the segment has leader epochs that the log's cache cannot hold, because they do not ascend. */
   hasUnlistedEpochs = false
+  /** True if a batch without records is among those that this process has written or read. */
+  hasEmptyBatches = false
   /** The moment of the last cut. A segment that has left the log counts as changed since any mark. */
   #changedAt: number = BEFORE_ALL_CHANGES
   /** True if tiered storage is to take the segment off the disk, because its log directory exceeds its limit. */
@@ -274,6 +276,7 @@ export class Segment {
    */
   index(batch: BatchView, position: number, indexIntervalBytes: number): void {
     if (position === 0) this.#firstTimestamp = batch.maxTimestamp
+    if (batch.sizeInBytes === BATCH_OVERHEAD) this.hasEmptyBatches = true
     if (batch.maxTimestamp > this.maxTimestamp.timestamp) {
       this.#max = { timestamp: batch.maxTimestamp, offset: batch.lastOffset }
       this.age.isMaxConfirmed = true

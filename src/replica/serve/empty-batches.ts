@@ -1,5 +1,6 @@
 // Compaction and accepted losses leave batches without records. If a response has nothing else, kafkajs and the clients
-// of Fetch v0 to v3 ask for the same offset for ever. So a consumer passes such batches as it passes a gap.
+// of Fetch v0 to v3 ask for the same offset for ever. kafka-go panics at two of them in a row.
+// So a consumer passes such batches as it passes a gap.
 import { BATCH_OVERHEAD, batches, wholeBatchSize } from '../../../protocol/records/batch.ts'
 import { type AcceptsRange, buffersOf, isFileRange } from '../../base/chunks.ts'
 import { giveBack } from '../../base/slabs.ts'
@@ -7,7 +8,7 @@ import type { Log, ReadOptions } from '../../log/log.ts'
 import type { SliceToSend } from '../../log/operations/read/log-reader.ts'
 
 /**
- * Like `Log.readToSend`, but returns only empty batches if nothing readable follows them.
+ * Like `Log.readToSend`, but returns only empty batches if nothing readable follows them, and never two in a row.
  * @param takesCutBatch true for a client that learns from a cut-off first batch that its limit is too low
  */
 export function readPastEmpty(
@@ -34,9 +35,33 @@ export function readPastEmpty(
     }
     return slice
   }
-  const check = (slice: SliceToSend) => (endOfEmpty(slice) < options.upTo ? readOn(slice) : slice)
+  const check = (slice: SliceToSend) =>
+    endOfEmpty(slice) < options.upTo ? readOn(slice).then(withoutRuns) : withoutRuns(slice)
   const read = log.readToSend(options, acceptsRange)
   return read instanceof Promise ? read.then(check) : check(read)
+}
+
+/** Leaves out each empty batch that another one follows. */
+function withoutRuns(slice: SliceToSend): SliceToSend {
+  if (!slice.mayHaveEmptyBatches || slice.records.some(isFileRange)) return slice
+  const kept: Buffer[] = []
+  let wasEmpty = false
+  for (const bytes of buffersOf(slice.records)) {
+    let end = 0
+    for (const batch of batches(bytes)) {
+      const isEmpty = batch.recordCount === 0
+      if (isEmpty && wasEmpty) kept.pop()
+      kept.push(batch.bytes)
+      wasEmpty = isEmpty
+      end += batch.sizeInBytes
+    }
+    if (end < bytes.length) kept.push(bytes.subarray(end))
+  }
+  const bytes = kept.reduce((sum, { length }) => sum + length, 0)
+  if (bytes === slice.bytes) return slice
+  const records = [Buffer.concat(kept, bytes)]
+  giveBack(slice.records)
+  return { ...slice, records, bytes }
 }
 
 /** Returns the offset after the whole batches of a slice if all are empty, and Infinity otherwise. */

@@ -26,7 +26,7 @@ t.test('a consumer gets only empty batches if no record follows them', async (t)
     ['--|-|-r', {}, [3, 4]],
     ['---r', { maxBytes: 1 }, [3]],
     ['-r', { maxBytes: BATCH_OVERHEAD + 20 }, [1]],
-    ['-|--', {}, [1, 2]],
+    ['-|--', {}, [2]],
     ['-|-|r', { upTo: 2 }, [1]],
   ]
   for (const [shape, limits, expected] of cases)
@@ -42,6 +42,34 @@ t.test('a consumer gets only empty batches if no record follows them', async (t)
       const offsets = [...batches(Buffer.concat(buffersOf(records)))].map(({ baseOffset }) => baseOffset)
       t.strictSame(offsets, expected, shape)
     }
+})
+
+t.test('a consumer gets only the last of several empty batches in a row', async (t) => {
+  const cases: [shape: string, offsets: number[]][] = [
+    ['r----r|r', [0, 4, 5]],
+    ['---r-r--|r', [2, 3, 4, 5, 7]],
+    ['rr---', [0, 1, 4]],
+  ]
+  for (const [shape, expected] of cases)
+    for (const state of ['in memory', 'written', 'reopened']) {
+      const w = logOf(shape)
+      if (state === 'reopened') await w.reopenClean({ highWatermark: w.log.logEndOffset })
+      if (state !== 'in memory') w.forgetTail()
+      const options = { offset: 0, maxBytes: 10_000, upTo: w.log.logEndOffset, minOneBatch: true }
+      for (const read of ['first', 'second']) {
+        const { records, bytes } = await readPastEmpty(w.log, options, () => true)
+        const sent = Buffer.concat(buffersOf(records))
+        const offsets = [...batches(sent)].map(({ baseOffset }) => baseOffset)
+        t.strictSame([offsets, bytes], [expected, sent.length], `${shape}, ${state}, ${read} read`)
+      }
+    }
+})
+
+t.test('a batch that is cut off at the limit stays behind the empty batches', async (t) => {
+  const w = logOf('r---r')
+  const options = { offset: 0, maxBytes: w.log.sizeBytes - 1, upTo: 5, minOneBatch: true }
+  const { bytes } = await readPastEmpty(w.log, options, undefined)
+  t.equal(bytes, options.maxBytes - 2 * BATCH_OVERHEAD)
 })
 
 t.test('a consumer still advances by the empty batches if the next record exceeds its limit', async (t) => {

@@ -54,6 +54,7 @@ export interface FetchSlice<Piece = Buffer> {
   segmentBaseOffset: number
   position: number
   abortedTransactions?: AbortedTransaction[]
+  mayHaveEmptyBatches?: true
 }
 
 /** The bytes that were read from one segment, with their position in the segment file. */
@@ -144,6 +145,7 @@ function cutAt(bytes: Buffer, slice: SegmentSlice, limit: number, upTo: number, 
     }
     if (at + batch.sizeInBytes > limit) break
     checks.content(batch, slice.position + at)
+    if (batch.sizeInBytes === BATCH_OVERHEAD) slice.segment.hasEmptyBatches = true
     at += batch.sizeInBytes
     next = batch.nextOffset
   }

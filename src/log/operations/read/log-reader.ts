@@ -1,5 +1,5 @@
 import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
-import { BATCH_OVERHEAD, batches } from '../../../../protocol/records/batch.ts'
+import { batches } from '../../../../protocol/records/batch.ts'
 import type { Int64 } from '../../../../protocol/records/integers.ts'
 import type { AcceptsRange, FileRange } from '../../../base/chunks.ts'
 import { buffersOf, isFileRange } from '../../../base/chunks.ts'
@@ -180,9 +180,8 @@ export class LogReader {
 
   #asRange(slice: SegmentSlice<unknown>, { upTo }: ReadOptions): SegmentSlice<FileRange> | undefined {
     const { segment, position, bytes } = slice
-    // The caller must see the bytes to tell whether any batch has records.
-    const beginsEmpty = slice.firstBatchBytes === BATCH_OVERHEAD
-    const isAllowed = bytes > 0 && !beginsEmpty && isCommitted(this.#log, segment, position + bytes, upTo)
+    // The caller must see the bytes to tell which batches have records.
+    const isAllowed = bytes > 0 && !segment.hasEmptyBatches && isCommitted(this.#log, segment, position + bytes, upTo)
     const knownNext = slice.next?.offset
     const findNext = (file: DiskFile) => knownNext ?? offsetAfterRange(segment, file, position, bytes)
     const range = isAllowed ? segment.range(position, bytes, findNext) : undefined
@@ -233,6 +232,7 @@ export class LogReader {
       segmentBaseOffset: segment.baseOffset,
       position,
     }
+    if (segment.hasEmptyBatches) result.mayHaveEmptyBatches = true
     if (slice.leftOutBytes) result.leftOutBytes = slice.leftOutBytes
     if (options.isolated) {
       const { segments, logEndOffset } = this.#log
