@@ -172,3 +172,13 @@ export function failOn(disk: MemoryDisk, kind: DiskOperation['kind'], path: RegE
 export function leaveOnlyReserve({ environment }: LogWorld): void {
   environment.volumes.of = () => ({ isFull: true, hasRoom: () => false }) as never
 }
+
+/** Makes opening or reading the matching files fail with EACCES, which says nothing about their content. */
+export function denyReads(disk: MemoryDisk, path: RegExp): void {
+  const check = (file: string): string => {
+    if (path.test(file)) throw new DiskError('EACCES', 'permission denied')
+    return file
+  }
+  disk.open = (file, options) => MemoryDisk.prototype.open.call(disk, check(file), options)
+  disk.readFile = (file) => MemoryDisk.prototype.readFile.call(disk, check(file))
+}

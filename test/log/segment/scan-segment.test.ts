@@ -84,3 +84,11 @@ t.test('a scan reads a segment into two buffers, and shows each batch intact, al
   }
   t.same([seen, buffers.size], [[0, 1, 2, 3, 4, 5], 2])
 })
+
+t.test('a scan gives up behind a lost header after 256 others that only look like batches', async (t) => {
+  const fake = batchAt(1)
+  fake[BatchField.CRC]! ^= 1
+  const behind = (count: number) =>
+    validOffsets([batchAt(0), Buffer.alloc(BYTES), ...Array(count).fill(fake), batchAt(2)])
+  t.same([behind(255), behind(256)], [[0, 2], [0]])
+})

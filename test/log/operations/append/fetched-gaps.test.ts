@@ -53,3 +53,10 @@ t.test("a new leader's gaps replace the one that was listed ahead, before its re
     t.equal(late.reopenUnclean().logEndOffset, offsets.at(-1)! + 1)
   }
 })
+
+t.test('a fetch of which nothing will be appended changes no gap', async (t) => {
+  const w = await listedAhead()
+  const ofLaterEpoch = batchOf(100, { baseOffset: 4, leaderEpoch: 1 })
+  for (const records of [ofLaterEpoch, recordsAt([4]).subarray(0, 80)])
+    t.same([w.log.fetchedGaps.listAhead(records, 0), storedGaps(w)], [undefined, '3-6'])
+})

@@ -98,7 +98,7 @@ t.test('a batch is rejected if it is incomplete or has an invalid checksum, size
   t.equal(validate(Buffer.concat([whole, batch().subarray(0, 30)])).length, 1, 'an incomplete second batch is ignored')
   refused(t, 87, whole.subarray(0, 40))
   refused(t, 87, Buffer.alloc(0))
-  t.same(validate(Buffer.alloc(0), {}, { version: 2 }), [])
+  for (const version of [2, undefined]) t.same(validate(Buffer.alloc(0), {}, { version }), [])
 })
 
 t.test(

@@ -3,6 +3,7 @@ import { ErrorCode } from '../../../../protocol/errors.ts'
 import { BatchField } from '../../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../../protocol/records/build.ts'
 import { DiskError } from '../../../../src/base/disk.ts'
+import { MemoryFile } from '../../../../src/testing/memory-disk.ts'
 import { batch, batchOf, cutAtOnce, flipBit, holesOf, LogWorld, NOW_MS, threeSegments } from '../../world.ts'
 
 const CORRUPT = { code: ErrorCode.CORRUPT_MESSAGE }
@@ -101,4 +102,43 @@ t.test('a failed read takes the log offline, unless its segment or the log has g
     await t.rejects(reading, { code })
     t.same([w.log.failure !== undefined, holesOf(w.log)], [code === 'EBADF', []])
   }
+})
+
+t.test('a read at the end, or in a gap before it, returns no records and no aborted transactions', async (t) => {
+  const w = new LogWorld({ 'internal.segment.bytes': 300 })
+  w.append(batchOf(200))
+  w.log.appendAsFollower(batchOf(200, { baseOffset: 5, leaderEpoch: 0 }), { leaderEpoch: 0 })
+  const log = w.reopenUnclean()
+  t.equal(log.logEndOffset, 5, 'the kill came between the roll and the write')
+  for (const offset of [2, 5]) {
+    const slice = await log.read({ offset, maxBytes: 200, upTo: 5, minOneBatch: true, isolated: true })
+    t.same([slice.records, slice.abortedTransactions], [[], []])
+  }
+})
+
+t.test('a read that fails again after a scan has found nothing is refused, unless the log was cut', async (t) => {
+  for (const isCut of [false, true]) {
+    const w = await threeSegments()
+    let badReads = 0
+    t.capture(MemoryFile.prototype, 'readAsync', async function (this: MemoryFile, position: number, into: Uint8Array) {
+      const length = this.read(position, into)
+      if (into.length !== 200 || badReads === 2) return length
+      into[100]! ^= 1
+      if (++badReads === 2 && isCut) cutAtOnce(w.log, 5)
+      return length
+    })
+    if (isCut) t.equal((await read(w, 3)).bytes, 200)
+    else await t.rejects(read(w, 3), CORRUPT)
+    t.same([badReads, holesOf(w.log)], [2, []])
+  }
+})
+
+t.test('a search by time ends if the log is closed while its time indexes are loaded', async (t) => {
+  const w = await threeSegments()
+  const log = await w.reopenClean()
+  let nowMs = 0
+  t.capture(w.time, 'monotonicMs', () => (nowMs += 1000))
+  const refused = t.rejects(log.maxTimestamp(), { code: ErrorCode.NOT_LEADER_OR_FOLLOWER })
+  log.abandon()
+  await Promise.all([refused, w.time.run(1)])
 })

@@ -15,8 +15,8 @@ const SEGMENT = '00000000000000000000.log'
 
 /** A log on disk with one record in each batch, all of them committed. */
 class World extends LogWorld {
-  constructor(sizes: readonly number[] = Array(20).fill(BATCH_BYTES), config = {}) {
-    super(config)
+  constructor(sizes: readonly number[] = Array(20).fill(BATCH_BYTES), config = {}, options = {}) {
+    super(config, options)
     for (const bytes of sizes) this.append(batchOf(bytes))
     this.log.highWatermark = this.log.logEndOffset
     this.forgetTail()
@@ -235,4 +235,24 @@ t.test('bytes are verified again once pages have left the cache, and after ten m
     flip(0)
     await t.rejects(world.read(0), { code: ErrorCode.CORRUPT_MESSAGE })
   }
+})
+
+t.test('a range that cannot be read has no next offset, and leaves the error to its sender', async (t) => {
+  const world = new World()
+  cachedWorld(world)
+  const range = await world.range(0)
+  t.equal(range.nextOffset?.(), 10)
+  t.capture(range.file, 'read', () => {
+    throw new DiskError('EBADF', 'cannot read')
+  })
+  t.same([range.nextOffset?.(), world.log.failure], [undefined, undefined])
+})
+
+t.test('records are copied into buffers while too many files are held open for sendfile', async (t) => {
+  const disk = Object.assign(new MemoryDisk(), { maxOpenFiles: 2 })
+  const world = new World(undefined, { 'segment.bytes': 10 * BATCH_BYTES }, { disk })
+  const held = await world.range(0)
+  t.same((await world.read(10)).records.map(isFileRange), [false])
+  giveBack([held])
+  t.ok(await world.range(10))
 })

@@ -4,7 +4,7 @@ import { buildMarker } from '../../../../protocol/records/control.ts'
 import { DiskError } from '../../../../src/base/disk.ts'
 import { CompactionCancelled } from '../../../../src/log/operations/compact/batch-reader.ts'
 import type { MemoryDisk } from '../../../../src/testing/memory-disk.ts'
-import { batch, cutAtOnce, DIR, flipBit, LogWorld, NOW_MS } from '../../world.ts'
+import { batch, cutAtOnce, DIR, denyReads, flipBit, LogWorld, NOW_MS } from '../../world.ts'
 
 const FILE = `${DIR}/00000000000000000000.txnindex`
 const ABORTED = [{ producerId: 1, firstOffset: 1 }]
@@ -100,3 +100,29 @@ for (const [what, { change, producerIds }] of Object.entries(CHANGES))
         }
     },
   )
+
+t.test('a transaction index that may not be opened is not rebuilt', async (t) => {
+  const w = await damaged((disk) => denyReads(disk, /txnindex$/))
+  const warnings = t.capture(w.environment.logger, 'warn')
+  await t.rejects(aborted(w), { code: 'EACCES' })
+  t.same(warnings.args(), [])
+})
+
+t.test('the rebuild of a transaction index is left to the repair of damaged records in its segment', async (t) => {
+  const w = await damaged()
+  const segment = w.log.segments[0]!
+  flipBit(w.disk, segment.path, segment.sizeBytes - 1)
+  await w.log.repair.examine(segment)
+  const rewrites = t.capture(w.log.repair, 'rewrite', w.log.repair.rewrite)
+  t.throws(() => [...w.log.aborts.from(segment, 0)], RETRIABLE)
+  t.equal(rewrites().length, 0)
+})
+
+t.test('a rebuild ends quietly if its log is closed', async (t) => {
+  const w = await damaged()
+  const warnings = t.capture(w.environment.logger, 'warn')
+  t.throws(() => [...w.log.aborts.from(w.log.segments[0]!, 0)], RETRIABLE)
+  w.log.abandon()
+  await w.time.run(100)
+  t.match(warnings.args(), [[/^rebuilding/, {}]])
+})

@@ -6,7 +6,18 @@ import { scrubLog } from '../../../../src/log/operations/scrub/log-scrub.ts'
 import { ScrubPace } from '../../../../src/log/operations/scrub/pace.ts'
 import type { Flaw } from '../../../../src/log/operations/scrub/segment-scrub.ts'
 import type { MemoryDisk } from '../../../../src/testing/memory-disk.ts'
-import { batch, batchOf, cutAtOnce, DIR, holesOf, LogWorld, NOW_MS, offsetsIn, threeSegments } from '../../world.ts'
+import {
+  batch,
+  batchOf,
+  cutAtOnce,
+  DIR,
+  denyReads,
+  holesOf,
+  LogWorld,
+  NOW_MS,
+  offsetsIn,
+  threeSegments,
+} from '../../world.ts'
 
 const CONFIG = { 'index.interval.bytes': 100 }
 const BATCH_BYTES = 4096
@@ -264,4 +275,23 @@ t.test('a round finds the missing offsets of an empty segment that the start has
   cut(0)(w.disk, fileOf(3))
   Object.defineProperties(w.log.segments[1]!, { sizeBytes: { value: 0 }, writtenBytes: { value: 0 } })
   t.same([holesOf(w.log), await scrub(w), holesOf(w.log)], [[], [], [{ from: 3, to: 6 }]])
+})
+
+t.test('a segment with a file that may not be opened is reported as not checked, and is not rewritten', async (t) => {
+  const closed = await filled()
+  denyReads(closed.disk, /04\.timeindex$/)
+  const active = await filled()
+  active.log.segments[2]!.offsetIndex.release()
+  denyReads(active.disk, /08\.index$/)
+  const reason = 'it was not checked (permission denied)'
+  t.same([await scrub(closed), await scrub(active)], [[{ file: fileOf(4), reason }], [{ file: fileOf(8), reason }]])
+})
+
+t.test('a round creates the lost file of an empty active segment, which then gets the next records', async (t) => {
+  const w = await filled()
+  w.log.roll()
+  lose(w.disk, fileOf(12))
+  t.same(await scrub(w), [{ file: fileOf(12), reason: 'it is missing', isRepaired: true }])
+  w.append(batch())
+  t.same(offsetsIn(w.reopenUnclean(), 12), [12])
 })

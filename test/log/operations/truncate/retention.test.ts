@@ -1,7 +1,7 @@
 import t from 'tap'
 import { futureDirName } from '../../../../src/log/file-names.ts'
 import type { LogOptions } from '../../../../src/log/log.ts'
-import { batchOf, flipBit, LogWorld, NOW_MS } from '../../world.ts'
+import { batchOf, failOn, flipBit, LogWorld, NOW_MS } from '../../world.ts'
 
 const MINUTE_MS = 60_000
 
@@ -102,4 +102,12 @@ t.test('a damaged last segment is as old as the empty one after it, whatever its
   t.equal(w.log.applyRetention(), 0)
   await w.time.run(1)
   t.equal(w.log.applyRetention(), 200)
+})
+
+t.test('a disk error in the delayed deletion of a segment takes the log offline', async (t) => {
+  const w = filled({})
+  w.log.removeOldest(1)
+  failOn(w.disk, 'remove', /\.deleted$/, 'EIO')
+  await w.time.run(MINUTE_MS + 1)
+  t.equal(w.log.failure?.code, 'EIO')
 })

@@ -210,3 +210,36 @@ t.test('a leader epoch that begins in such a hole outlasts the cut and a crash',
   await w.log.truncate({ kind: 'cut', to: 2 }, { keepsDamage: true })
   t.same([w.log.epochOf(1), w.reopenUnclean({ recoveryPoint: 1 }).epochOf(1)], [3, 3])
 })
+
+t.test('the stored leader epochs stay until the cut if the stored recovery point cannot be lowered', async (t) => {
+  for (const [isLowered, expected] of [
+    [true, '0\n1\n0 0\n'],
+    [false, '0\n2\n0 0\n1 1\n'],
+  ] as const) {
+    const w = new LogWorld({}, { saveRecoveryPoint: async () => isLowered })
+    for (const leaderEpoch of [0, 1]) w.append(batch(), { leaderEpoch })
+    await w.log.flush()
+    const beforeCut = () => t.equal(w.file('leader-epoch-checkpoint').toString(), expected)
+    t.ok(await w.log.truncate({ kind: 'cut', to: 1 }, { beforeCut }))
+  }
+})
+
+t.test('a failed sync of a truncation takes the log offline, unless another one has removed the file', async (t) => {
+  for (const [isRemoved, code, failure] of [
+    [true, 'ENOENT', undefined],
+    [true, 'EIO', 'EIO'],
+    [false, 'ENOENT', 'ENOENT'],
+  ] as const) {
+    const w = new LogWorld()
+    for (let i = 0; i < 2; i++) w.append(batch())
+    w.environment.files.use(w.log.segments[0]!.path, ({ underlying }) => {
+      underlying.syncAsync = async () => {
+        await Promise.resolve()
+        if (isRemoved) w.log.truncateFullyAndStartAt(10)
+        throw new DiskError(code, 'cannot sync')
+      }
+    })
+    await w.log.truncate({ kind: 'cut', to: 1 }).catch(() => {})
+    t.same([w.log.failure?.code, w.log.logEndOffset], [failure, isRemoved ? 10 : 2])
+  }
+})

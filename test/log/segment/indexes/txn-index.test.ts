@@ -62,3 +62,18 @@ t.test('appends and truncations at the borders of blocks keep entries, file and 
     if (random.below(2) === 0) index = open()
   }
 })
+
+t.test('an index that was never read is not opened to be written', async (t) => {
+  const { disk, open } = stored()
+  const opened = t.capture(disk, 'open', disk.open)
+  open().persist()
+  t.equal(opened().length, 0)
+})
+
+t.test('a part of an entry at the start of a block does not count', async (t) => {
+  const { disk, entries, open } = stored()
+  for (const count of [4096, 0]) {
+    disk.tamper(FILE, encodeTxnIndex(entries.slice(0, count + 1)).subarray(0, -1))
+    t.equal(open().count, count)
+  }
+})

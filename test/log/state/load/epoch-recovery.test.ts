@@ -126,3 +126,11 @@ t.test('an epoch that begins behind a damaged header is restored at its place', 
     t.same([log.epochOf(3), log.epochOf(4)], [0, 1], 'also behind a batch with a flipped epoch')
   }
 })
+
+t.test('the stored epochs stand if no batch below the recovery point can confirm its checkpoint', async (t) => {
+  const w = new LogWorld()
+  w.log.assignEpoch(3, 0)
+  w.log.appendAsFollower(follower(8, 3), { leaderEpoch: 3 })
+  const log = await w.reopenClean({ recoveryPoint: 8, syncedEpoch: 5 })
+  t.same(log.epochs.entries, [{ epoch: 3, startOffset: 0 }])
+})

@@ -112,6 +112,7 @@ for (const [when, clean, laterMs] of [
     w.disk.replaceFile(fileOf(0), batchOf(100))
     w.disk.setModified(fileOf(0), w.disk.stat(fileOf(0))!.modifiedMs + laterMs)
     w.disk.replaceFile(`${DIR}/leader-epoch-checkpoint`, '0\n1\n0 0\n')
+    t.match([...findProblems(w.environment, DIR)], [{ file: /^0+\.log$/, problem: /the next start sets it aside/ }])
     t.match(w.open({ ...CLOSED, clean, logStartOffset: 5 }), { logStartOffset: 5, wasIncomplete: false })
     t.match(w.environment.setAside.list(), [{ start: 0, end: 4, reason: 'returned', isLoss: true }])
   })

@@ -8,7 +8,7 @@ import { BatchField, BatchView } from '../../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../../protocol/records/build.ts'
 import { segmentFile } from '../../../../src/log/file-names.ts'
 import { acceptLoss } from '../../../../src/log/operations/repair/accept-loss.ts'
-import { batch, DIR, failOn, flipBit, LogWorld, NOW_MS } from '../../world.ts'
+import { batch, DIR, denyReads, failOn, flipBit, LogWorld, NOW_MS } from '../../world.ts'
 
 const sent = (baseSequence: number, producerId = 7) =>
   batch({ producerId, producerEpoch: 0, baseSequence, timestamp: NOW_MS + (baseSequence % 1000) })
@@ -214,4 +214,27 @@ t.test('producers with one batch need no file', async (t) => {
   for (const id of [1, 2]) w.append(sent(0, id))
   await w.log.close()
   t.same(batchFiles(w), [])
+})
+
+t.test('a snapshot in steps needs no room for the file either', async (t) => {
+  const w = withThreeBatches()
+  failOn(w.disk, 'write', /\.batches$/, 'ENOSPC')
+  Array.from(w.log.producers.takeSnapshotInSteps())
+  t.same([w.log.producers.snapshots.offsets, batchFiles(w)], [[3], []])
+})
+
+t.test('a file that may not be read fails the start, and stays', async (t) => {
+  const w = withThreeBatches()
+  await w.log.close()
+  denyReads(w.disk, /\.batches$/)
+  t.throws(() => w.open({ clean: true, recoveryPoint: 3 }), { code: 'EACCES' })
+  t.equal(batchFiles(w).length, 1)
+})
+
+t.test('a disk error in the search takes the log offline', async (t) => {
+  const w = await withoutFiles(sent(0), 'roll', sent(1))
+  w.log.segments[0]!.closeFile()
+  denyReads(w.disk, /00\.log$/)
+  t.throws(() => w.append(sent(0)), { code: 'EACCES' })
+  t.equal(w.log.failure?.code, 'EACCES')
 })

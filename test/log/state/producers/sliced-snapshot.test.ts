@@ -1,4 +1,5 @@
 import t from 'tap'
+import { encodeProducerSnapshot } from '../../../../protocol/checkpoint/producer-snapshot.ts'
 import { BatchView } from '../../../../protocol/records/batch.ts'
 import { DiskError } from '../../../../src/base/disk.ts'
 import type { ProducerState } from '../../../../src/log/state/producers/producer-state.ts'
@@ -59,4 +60,12 @@ t.test('a snapshot in steps ends with its log, and a disk error in it takes the 
     await w.time.run(10)
     t.same([steps, log.failure], [1, failure])
   }
+})
+
+t.test('a snapshot in steps that is cancelled leaves the one that a replay has written at its offset', async (t) => {
+  const { endOffset } = restoredAfter(({ log }) => {
+    log.producers.snapshots.write(IDS, encodeProducerSnapshot([]))
+    log.producers.clear(0)
+  })
+  t.equal(endOffset, IDS)
 })
