@@ -1,4 +1,4 @@
-import { DiskError } from '../../base/disk.ts'
+import { asDiskError } from '../../base/disk.ts'
 import { release, type SlabPool } from '../../base/slabs.ts'
 import { type Clock, endOfTurn, type Timers } from '../../base/time.ts'
 import { type Mark, takeMark } from '../changes.ts'
@@ -58,10 +58,7 @@ export class ReadAhead {
     const into = this.#slabs.take(length)
     const bytes = segment.readInto(position, into).then(
       (read) => into.subarray(0, read),
-      (error) => {
-        if (error instanceof DiskError) return undefined
-        throw error
-      },
+      (error) => void asDiskError(error),
     )
     const mark = takeMark()
     this.#waiting.add({ segment, mark, position, length, bytes, startedMs: this.#clock.monotonicMs() })

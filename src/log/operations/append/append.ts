@@ -91,7 +91,6 @@ export function checkProducers(
 }
 
 function checkMarker(producers: ProducerState, batch: BatchView, transactionVersion: number): void {
-  const record = readRecords(batch).next().value
-  const marker = record ? parseMarker(record) : null
+  const marker = parseMarker(readRecords(batch).next().value!)
   if (marker !== null) producers.checkMarker(batch, marker.coordinatorEpoch, transactionVersion)
 }

@@ -124,16 +124,14 @@ export class Compaction {
   }
 
   /**
-   * Compacts the offset range that the plan describes.
+   * Compacts the offset range of a plan that was made in this turn. The log must not be busy, as `dirtyRatio` tells.
    *
    * @throws CompactionCancelled if the log is truncated, moved or closed meanwhile, or must rebuild an index first
    * @throws DiskError if the disk fails
    * @throws ProtocolError, such as CORRUPT_MESSAGE, if a segment is damaged; the message names the file
    */
   run(plan: CompactionPlan, resources: CompactionResources): Promise<void> {
-    const { slot } = this.#log
-    if (!slot.isIdle) return Promise.reject(new CompactionCancelled())
-    return slot.run('compaction', (job) => this.#run(job, plan, resources))
+    return this.#log.slot.run('compaction', (job) => this.#run(job, plan, resources))
   }
 
   async #run(job: Job, plan: CompactionPlan, resources: CompactionResources): Promise<void> {

@@ -2,7 +2,7 @@
 // then sends that range straight from the page cache, with sendfile (ADR 21).
 
 import type { AcceptsRange } from '../../../base/chunks.ts'
-import { DiskError, type DiskFile } from '../../../base/disk.ts'
+import { type DiskFile, unlessFailed } from '../../../base/disk.ts'
 import { briefly, findBatch, runSync } from '../../files/disk-reader.ts'
 import type { Segment } from '../../segment/segment.ts'
 import type { LogState } from '../../state/log-state.ts'
@@ -69,8 +69,9 @@ export function offsetAfterRange(
   length: number,
 ): number | undefined {
   const end = position + length
-  let next: number | undefined
-  try {
+  // Sending the range meets the same error, and reports it.
+  return unlessFailed(undefined, () => {
+    let next: number | undefined
     // The last indexed batch may be the one that is cut off.
     const { offsetIndex } = segment
     const from = Math.max(position, offsetIndex.lastPositionUpTo(offsetIndex.lastPositionUpTo(end) - 1))
@@ -79,10 +80,6 @@ export function offsetAfterRange(
       return false
     })
     runSync(file, search)
-  } catch (error) {
-    // Sending the range meets the same error, and reports it.
-    if (!(error instanceof DiskError)) throw error
-    return undefined
-  }
-  return next
+    return next
+  })
 }

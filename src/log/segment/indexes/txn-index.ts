@@ -212,7 +212,7 @@ export class TxnIndex {
   /** Returns whether all blocks of the file are valid. If so, an index that is not loaded yet takes them. */
   #readAll(isValid: (bytes: Buffer) => boolean): boolean {
     const blocks: TxnIndexBlock[] = []
-    const size = this.#disk.exists(this.path) ? (this.#disk.stat(this.path)?.size ?? 0) : 0
+    const size = this.#disk.stat(this.path)?.size ?? 0
     for (let position = 0; position < size; position += BLOCK_BYTES) {
       const bytes = this.#read(position, Math.min(BLOCK_BYTES, size - position))
       if (!isValid(bytes)) return false

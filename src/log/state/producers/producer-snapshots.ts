@@ -135,7 +135,7 @@ export class SnapshotFiles {
    */
   removeStrays(segmentBases: readonly number[]): void {
     const bases = new Set(segmentBases)
-    const newest = segmentBases.at(-1) ?? 0
+    const newest = segmentBases.at(-1)!
     const largest = this.#offsets.at(-1)
     this.removeWhere((offset) => !bases.has(offset) && !(offset === largest && offset > newest))
   }

@@ -87,9 +87,9 @@ export class SegmentGaps {
     return [...(this.#named?.keys() ?? [])].some((base) => one.baseOffset < base && base < next.baseOffset)
   }
 
-  /** The base offset of the segment that was active when the file was written. */
+  /** The base offset of the segment that was active when the file was written. Read it only if there are `unnamedSegments`. */
   get lastNamedBase(): number {
-    return [...(this.#named?.keys() ?? [])].at(-1) ?? 0
+    return [...this.#named!.keys()].at(-1)!
   }
 
   /** Follows the topic's cleanup policy. */
