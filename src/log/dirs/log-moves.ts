@@ -1,4 +1,5 @@
 import path from 'node:path'
+import { BoundedMap } from '../../base/bounded.ts'
 import { asDiskError } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { futureDirName, partitionDirName } from '../file-names.ts'
@@ -20,7 +21,7 @@ export class LogMoves {
    * For each partition, the log directory in which its replica is to be created. AlterReplicaLogDirs can choose the
    * directory before the replica exists (KIP-113).
    */
-  readonly requestedDirs = new Map<string, string>()
+  readonly requestedDirs = new BoundedMap<string, string>(MAX_REQUESTED_DIRS)
 
   constructor(host: Host) {
     this.#host = host
@@ -28,11 +29,7 @@ export class LogMoves {
 
   /** Remembers the log directory that AlterReplicaLogDirs has requested for a replica that does not exist yet. */
   requestDir(topic: string, partition: number, dir: string): void {
-    const name = partitionDirName({ topic, partition })
-    this.requestedDirs.delete(name)
-    this.requestedDirs.set(name, dir)
-    for (const oldest of this.requestedDirs.keys())
-      if (this.requestedDirs.size > MAX_REQUESTED_DIRS) this.requestedDirs.delete(oldest)
+    this.requestedDirs.set(partitionDirName({ topic, partition }), dir)
   }
 
   /**
