@@ -7,7 +7,7 @@ import { decodeProducerSnapshot } from '../../../protocol/checkpoint/producer-sn
 import { decodeQuorumState } from '../../../protocol/checkpoint/quorum-state.ts'
 import { DecodeError } from '../../../protocol/errors.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
-import { asDiskError, type Disk, DiskError, withFile } from '../../base/disk.ts'
+import { asDiskError, type Disk, withFile } from '../../base/disk.ts'
 import { silentLogger } from '../../base/logger.ts'
 import { readLimited } from '../../base/read-limited.ts'
 import {
@@ -75,7 +75,7 @@ export function* findProblems(environment: LogEnvironment, dir: string): Generat
       examineLog(options, (segment, isActive) => watchSegment(disk, segment, { aborts, isActive, found })),
     )
   } catch (error) {
-    yield { file: '.', problem: unreadable(asDiskError(error)) }
+    yield { file: '.', problem: unreadable(error) }
   }
   yield* found
 }
@@ -141,7 +141,7 @@ const filesIn = (disk: Disk, dir: string): string[] =>
     .map(({ name }) => name)
     .sort()
 
-const unreadable = (error: DiskError): string => `it cannot be read: ${error.message}`
+const unreadable = (error: unknown): string => `it cannot be read: ${asDiskError(error).message}`
 
 function problemOfName(name: string, names: readonly string[]): string | undefined {
   if (name.endsWith(DELETED_SUFFIX)) return undefined
@@ -186,8 +186,7 @@ function problemOfContent(disk: Disk, file: string): string | undefined {
     decode?.(readLimited(disk, file, maxBytes))
     return undefined
   } catch (error) {
-    if (error instanceof DiskError) return unreadable(error)
-    if (!(error instanceof DecodeError)) throw error
+    if (!(error instanceof DecodeError)) return unreadable(error)
     return `it is damaged: ${error.message}${sideFile ? `; ${sideFile.ifDamaged}` : ''}`
   }
 }

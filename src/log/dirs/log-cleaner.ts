@@ -1,5 +1,5 @@
 import { ProtocolError } from '../../../protocol/errors.ts'
-import { DiskError, isDiskFull } from '../../base/disk.ts'
+import { asDiskError, DiskError, isDiskFull } from '../../base/disk.ts'
 import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
 import type { Scheduler } from '../../base/scheduling/scheduler.ts'
 import { Slices } from '../../base/scheduling/slices.ts'
@@ -228,8 +228,6 @@ export class LogCleaner {
     if (error instanceof SuspectedDamage) return
     if (isDiskFull(error)) {
       logger.warn('the disk is too full to compact a log; trying again later', { dir: log.dir })
-    } else if (error instanceof DiskError) {
-      log.fail(error)
     } else if (error instanceof ProtocolError) {
       this.#damaged.add(log)
       logger.warn(
@@ -241,7 +239,7 @@ export class LogCleaner {
         'damage',
       )
     } else {
-      throw error
+      log.fail(asDiskError(error))
     }
   }
 

@@ -23,13 +23,9 @@ export type CheckpointEntry = TopicPartition & { offset: number }
 
 /** Returns the meta.properties of a directory, or undefined if the file is missing, unreadable or incomplete. */
 export function storedIdentity(disk: Disk, dir: string): MetaProperties | undefined {
-  try {
-    const meta = decodeMetaProperties(readLimited(disk, fileIn(dir, META_FILE)))
-    return meta.clusterId !== null && meta.nodeId !== null ? meta : undefined
-  } catch (error) {
-    if (!(error instanceof DiskError || error instanceof DecodeError)) throw error
-    return undefined
-  }
+  const read = () => decodeMetaProperties(readLimited(disk, fileIn(dir, META_FILE)))
+  const meta = unless((error) => error instanceof DiskError || isUndecodable(error), undefined, read)
+  return meta?.clusterId === null || meta?.nodeId === null ? undefined : meta
 }
 
 /**

@@ -292,6 +292,7 @@ export class LogDirs {
     requestedPath: string | undefined,
     counts: ReadonlyMap<string, number>,
   ): LogDir {
+    this.ensureOnline()
     const { online } = this
     const preferred =
       online.find((dir) => dir.path === requestedPath) ??
@@ -301,11 +302,8 @@ export class LogDirs {
     const uncordoned = online.filter((dir) => !cordoned.has(dir.path))
     const withRoom = uncordoned.filter((dir) => !this.#environment.volumes.of(dir.path)?.isFull)
     const open = withRoom.length > 0 ? withRoom : uncordoned
-    let best = open[0] ?? online[0]
-    for (const dir of open) {
-      if (best !== undefined && (counts.get(dir.path) ?? 0) < (counts.get(best.path) ?? 0)) best = dir
-    }
-    if (best === undefined) throw this.#failure ?? new DiskError('EIO', 'no log directory is online')
+    let best = open[0] ?? online[0]!
+    for (const dir of open) if ((counts.get(dir.path) ?? 0) < (counts.get(best.path) ?? 0)) best = dir
     return best
   }
 

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path'
-import { type Disk, DiskError, type DiskFile } from '../../base/disk.ts'
+import { type Disk, type DiskFile, unlessFailed } from '../../base/disk.ts'
 import { SalvagingFile } from './bad-blocks.ts'
 
 /**
@@ -144,11 +144,7 @@ export class OpenFiles {
    * descriptor is freed anyway, and there is no caller to report the error to.
    */
   #leaveQuietly(open: OpenFile): void {
-    try {
-      this.#leave(open)
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-    }
+    unlessFailed(undefined, () => this.#leave(open))
   }
 
   #makeRoom(): void {

@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { crc32c } from '../../../protocol/checksum.ts'
 import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
-import { type Disk, DiskError, type DiskFile, unlessFailed, withFile } from '../../base/disk.ts'
+import { type Disk, type DiskFile, onDiskError, unlessFailed, withFile } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { type Mark, takeMark } from '../changes.ts'
 import { parseDirName, partitionDirName } from '../file-names.ts'
@@ -167,13 +167,11 @@ export class OwnSegments {
 
   /** A list that lacks a line would disown a healthy segment, so a failed write, as on a full disk, ends it. */
   #write(logDir: string, options: { create?: boolean }, write: (file: DiskFile) => void): void {
-    try {
-      withFile(this.#disk.open(fileIn(logDir, FILE), options), write)
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
+    const attempt = () => withFile(this.#disk.open(fileIn(logDir, FILE), options), write)
+    onDiskError(attempt, () => {
       unlessFailed(undefined, () => this.forget(logDir))
       this.#sizes.set(logDir, { bytes: 0, wholeBytes: Number.NEGATIVE_INFINITY })
-    }
+    })
   }
 
   #sizeIn(logDir: string) {

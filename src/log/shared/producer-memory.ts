@@ -46,12 +46,7 @@ export class ProducerMemory {
   #droppedSeconds = Number.NEGATIVE_INFINITY
   #warnedSeconds = Number.NEGATIVE_INFINITY
 
-  constructor(
-    clock: Clock,
-    logger: Logger,
-    limitBytes = () => Number.POSITIVE_INFINITY,
-    maxUndo = Number.POSITIVE_INFINITY,
-  ) {
+  constructor(clock: Clock, logger: Logger, limitBytes: () => number, maxUndo = Number.POSITIVE_INFINITY) {
     this.#maxUndo = maxUndo
     this.#clock = clock
     this.#logger = logger

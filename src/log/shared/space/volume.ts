@@ -1,5 +1,5 @@
 import { MIB } from '../../../base/byte-size.ts'
-import { DiskError, knownSpace } from '../../../base/disk.ts'
+import { knownSpace, onDiskError } from '../../../base/disk.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { System } from '../../../base/ports.ts'
 import type { LogConfig } from '../../log-config.ts'
@@ -131,17 +131,17 @@ export class Volume {
 
   #readSpace(): void {
     const { system, config, isKept } = this.#options
-    try {
+    const read = () => {
       const space = knownSpace(system.disk, this.dir)
       this.usableBytes = space?.usableBytes ?? 0
       this.totalBytes = space?.totalBytes ?? Number.NaN
       this.reserveBytes = space
         ? (config['odradek.disk.reserve.bytes'] ?? defaultReserveBytes(space.totalBytes, isKept))
         : 0
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      this.reserveBytes = 0
     }
+    onDiskError(read, () => {
+      this.reserveBytes = 0
+    })
   }
 
   #becomeFull(): void {

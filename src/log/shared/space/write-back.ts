@@ -1,5 +1,5 @@
 import { MIB } from '../../../base/byte-size.ts'
-import { DiskError } from '../../../base/disk.ts'
+import { asDiskError, DiskError } from '../../../base/disk.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { System } from '../../../base/ports.ts'
 import type { Timer } from '../../../base/time.ts'
@@ -37,7 +37,7 @@ export interface WriteBackOptions {
 /** The log of a segment. */
 interface Owner {
   readonly isClosed: boolean
-  fail(error: unknown): unknown
+  fail(error: DiskError): void
 }
 
 interface Queued {
@@ -206,7 +206,7 @@ export class WriteBack {
     const { timers } = this.#system
     const ended = (error?: unknown): void =>
       timers.soon(() => {
-        if (error !== undefined && !(log.fail(error) instanceof DiskError)) throw error
+        if (error !== undefined) log.fail(asDiskError(error))
         this.#speed.end(call, bytes)
         this.#runningBytes -= bytes
         this.pacer.wroteBack(bytes)
