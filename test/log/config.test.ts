@@ -66,3 +66,8 @@ t.test('a throttled replicas config accepts * or a list of partition:broker pair
   t.same(parseConfig(topicConfig, { [key]: '*' }).errors, [])
   t.equal(parseConfig(topicConfig, { [key]: '0:x' }).errors.length, 1)
 })
+
+t.test('the limit of a log directory is at least 1 MiB, or -1', async (t) => {
+  const errorsOf = (value: string) => parseConfig(logConfig, { 'odradek.log.dir.retention.bytes': value }).errors.length
+  t.same(['-1', '0', '1048575', '1048576'].map(errorsOf), [0, 1, 1, 0])
+})

@@ -6,7 +6,18 @@ import { silentLogger } from '../../src/base/logger.ts'
 import type { FetchSlice, Log } from '../../src/log/log.ts'
 import { rollJitterMs } from '../../src/log/state/roll.ts'
 import { TopicIdFile } from '../../src/log/state/side-files/topic-id-file.ts'
-import { batch, batchOf, configWith, cutAtOnce, DIR, LogWorld, NOW_MS, TOPIC_ID } from './world.ts'
+import {
+  batch,
+  batchOf,
+  configWith,
+  cutAtOnce,
+  DIR,
+  failOn,
+  LogWorld,
+  NOW_MS,
+  TOPIC_ID,
+  threeSegments,
+} from './world.ts'
 
 const DAY = 86_400_000
 const all = (log: Log, offset: number, maxBytes = 1_000_000) => ({
@@ -590,6 +601,18 @@ t.test('isInOlderSegment(a, b) is true only if offset a lies in an earlier segme
   for (let i = 0; i < 3; i++) w.append(batchOf(400))
   t.ok(w.log.isInOlderSegment(0, 2))
   t.notOk(w.log.isInOlderSegment(2, 3))
+  w.log.highWatermark = 3
+  w.log.removeOldest(2)
+  t.ok(w.log.isInOlderSegment(0, 2), 'offsets below the first segment, as in tiered storage, count as one segment')
+  t.notOk(w.log.isInOlderSegment(0, 1))
+})
+
+t.test('a disk error while tiering is turned on takes the log offline', async (t) => {
+  const { log, disk } = await threeSegments()
+  log.removeOldest(1)
+  failOn(disk, 'create', /remote-range/, 'EIO')
+  log.config = configWith({ 'remote.storage.enable': true })
+  t.equal(log.failure?.code, 'EIO')
 })
 
 t.test('a message set in the legacy format v0 is stored as one record batch', async (t) => {

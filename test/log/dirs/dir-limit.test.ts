@@ -1,6 +1,7 @@
 import t from 'tap'
+import { silentLogger } from '../../../src/base/logger.ts'
 import { DirLimit } from '../../../src/log/dirs/dir-limit.ts'
-import { batchOf, configWith, threeSegments } from '../world.ts'
+import { batchOf, configWith, failOn, threeSegments } from '../world.ts'
 
 t.test('the limit removes nothing before the topic configs are known', async (t) => {
   const w = await threeSegments()
@@ -61,4 +62,25 @@ t.test('nothing is removed if a compacted log alone exceeds the limit, also duri
   t.intercept(compacted, 'isTruncating', { value: true })
   await new DirLimit(w.environment).apply([log, compacted], 1200)
   t.equal(log.logStartOffset, 0)
+})
+
+t.test('the limit removes nothing more once a truncation has begun between two removals', async (t) => {
+  const { log, environment } = await threeSegments()
+  environment.removals.runNow = () => void t.intercept(log, 'isTruncating', { value: true })
+  await new DirLimit(environment).apply([log], 600)
+  t.equal(log.logStartOffset, 3)
+})
+
+t.test('a disk error in one directory is reported, and the limit still holds in the next', async (t) => {
+  const w = await threeSegments()
+  const { log } = w
+  const other = w.open({ dir: '/other/u-0', topic: 'u' })
+  w.append(batchOf(1500))
+  other.highWatermark = 1
+  const logger = { ...silentLogger }
+  const warnings = t.capture(logger, 'warn')
+  failOn(w.disk, 'rename', /t-0.*log$/, 'EIO')
+  await new DirLimit({ ...w.environment, logger }).apply([log, other], 1200)
+  t.match(warnings(), [{ args: [/^cannot apply/, { dir: '/data', reason: 'rename: EIO' }] }])
+  t.equal(other.logStartOffset, 1)
 })

@@ -1,7 +1,8 @@
 import t from 'tap'
 import { buildMarker } from '../../../protocol/records/control.ts'
+import { DiskError } from '../../../src/base/disk.ts'
 import { findProblems, findSharedProblems } from '../../../src/log/dirs/find-problems.ts'
-import { batch, DIR, LogWorld, NOW_MS } from '../world.ts'
+import { batch, DIR, LogWorld, NOW_MS, threeSegments } from '../world.ts'
 
 /** Returns a closed log with several segments, indexes, an aborted transaction and a producer snapshot. */
 async function closedLog(): Promise<LogWorld> {
@@ -72,6 +73,36 @@ t.test('each kind of damage is reported with the name of the damaged file', asyn
       'leader-epoch-checkpoint',
       /^it is damaged/,
     ],
+    [
+      'earlier batches',
+      (w) => w.disk.replaceFile(`${DIR}/${second}.batches`, 'x'),
+      `${second}.batches`,
+      /^it is damaged/,
+    ],
+    [
+      'a bad block',
+      (w) => w.disk.failReads(`${DIR}/${second}.snapshot`, { start: 0, end: 1 }),
+      `${second}.snapshot`,
+      /^it cannot be read: .*EIO/,
+    ],
+    [
+      'a segment that cannot be opened',
+      (w) =>
+        t.capture(w.disk, 'open', () => {
+          throw new DiskError('EACCES', 'denied')
+        }),
+      '.',
+      /^it cannot be read: denied/,
+    ],
+    [
+      'a loss',
+      (w) => {
+        w.log.damage.losses.expect({ start: 0, end: 25 })
+        w.log.damage.losses.noteLeading(22)
+      },
+      'loss-checkpoint',
+      /^the offsets 22 to 24 were lost, and are used again/,
+    ],
     ['a foreign file', (w) => w.disk.replaceFile(`${DIR}/notes.txt`, 'x'), 'notes.txt', /^it does not belong to a log/],
     [
       'a compaction',
@@ -131,4 +162,32 @@ t.test('a transaction index with a bad block is reported, and the next start bui
   w.disk.failReads(w.log.segments.at(-1)!.txnIndex.path, { start: 0, end: 1 })
   t.match([...findProblems(w.environment, DIR)], [{ file: /txnindex$/, problem: /the next start builds it again/ }])
   t.match(w.open({ clean: true }).segments.at(-1)!.txnIndex.entries(), [{ firstOffset: 20, lastOffset: 21 }])
+})
+
+t.test('a segment that a crash has left of a deletion is reported', async (t) => {
+  const w = await threeSegments()
+  const { path } = w.log.segments[0]!
+  w.log.removeOldest(1)
+  await w.log.close()
+  w.disk.rename(`${path}.deleted`, path)
+  t.match([...findProblems(w.environment, DIR)], [{ file: /^0+\.log$/, problem: /^the log begins after it/ }])
+})
+
+t.test('a missing first segment may have expired under another program', async (t) => {
+  const w = await closedLog()
+  w.disk.remove(w.log.segments[0]!.path)
+  t.match([...findProblems(w.environment, DIR)].at(-1), {
+    problem: /^the offsets 0 to 4 are damaged: .*, unless the retention of another program has removed it$/,
+  })
+})
+
+t.test('the checkpoints of a partition do not apply to its stray log', async (t) => {
+  const w = await closedLog()
+  for (const name of ['recovery-point', 'replication'])
+    w.disk.replaceFile(`/data/${name}-offset-checkpoint`, '0\n1\nt 0 30\n')
+  w.disk.replaceFile('/data/.kafka_cleanshutdown', '')
+  t.match([...findProblems(w.environment, DIR)], [{ problem: /^the offsets 22 to 29 are missing/ }])
+  const stray = `${DIR}.${'0'.repeat(32)}-stray`
+  w.disk.rename(DIR, stray)
+  t.same([...findProblems(w.environment, stray)], [])
 })

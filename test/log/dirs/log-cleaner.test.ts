@@ -8,7 +8,7 @@ import { LogManager } from '../../../src/log/dirs/log-manager.ts'
 import type { Log } from '../../../src/log/log.ts'
 import { type LogConfig, logConfig } from '../../../src/log/log-config.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
-import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
+import { MemoryDisk, type MemoryFile } from '../../../src/testing/memory-disk.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { batchOf, configWith, failOn, offsetsIn, TOPIC_ID } from '../world.ts'
 
@@ -121,6 +121,7 @@ t.test('without log.cleaner.enable nothing is compacted', async (t) => {
   const log = w.create('a')
   w.fill(log, 'xyxyxyxy')
   await w.time.run(BACKOFF_MS * 3)
+  await Promise.all([w.logs.cleaner.compactNow(), w.time.run(1000)])
   t.equal(log.compactedTo, undefined)
 })
 
@@ -168,16 +169,19 @@ t.test('a log is compacted even if the broker was killed between a segment roll 
 })
 
 t.test('a log directory goes offline if the disk fails while the cleaner is choosing what to compact', async (t) => {
-  const w = await World.start()
-  w.fill(w.create('a'), 'xx')
-  await w.logs.shutdown()
-  w.logs = await w.open()
-  w.create('a')
-  w.disk.open = () => {
-    throw new DiskError('EIO', 'broken')
+  // The timestamps of several segments are read in slices, before the plan is made.
+  for (const segments of [['xx'], ['xx', 'yy']]) {
+    const w = await World.start()
+    for (const keys of segments) w.fill(w.create('a'), keys)
+    await w.logs.shutdown()
+    w.logs = await w.open()
+    w.create('a')
+    w.disk.open = () => {
+      throw new DiskError('EIO', 'broken')
+    }
+    t.equal(await w.logs.cleaner.compactDirtiest(), false)
+    t.notOk(w.logs.dirs[0]!.isOnline)
   }
-  t.equal(await w.logs.cleaner.compactDirtiest(), false)
-  t.notOk(w.logs.dirs[0]!.isOnline)
 })
 
 t.test('the cleaner metrics report the dirty bytes and the logs that cannot be compacted', async (t) => {
@@ -280,4 +284,79 @@ t.test('a stop during a compaction leaves the same offset in the checkpoint and 
   await stopped
   t.match(w.disk.readFile('/data/a-0/segment-gap-checkpoint').toString(), /^7 7$/m)
   t.match(w.disk.readFile('/data/cleaner-offset-checkpoint').toString(), /^a 0 7$/m)
+})
+
+t.test('retention goes on with the next log if one is deleted or misread while its age is read', async (t) => {
+  for (const fault of ['deleted', 'misread']) {
+    const w = await World.start()
+    const config = { 'retention.ms': 100_000 }
+    const nowMs = w.time.wallMs()
+    for (const topic of ['a', 'b']) {
+      const log = w.create(topic, config)
+      for (let i = 0; i < 4; i++)
+        log.appendAsLeader(batchOf(100, { timestamp: nowMs - 200_000 }), { leaderEpoch: 0, origin: 'client', nowMs })
+      w.fill(log, '')
+    }
+    await w.logs.shutdown()
+    w.logs = await w.open()
+    const [log, next] = [w.create('a', config), w.create('b', config)]
+    let reads = 0
+    async function readAsync(this: MemoryFile, position: number, into: Uint8Array): Promise<number> {
+      await undefined
+      if (!this.path.includes('a-0')) return this.read(position, into)
+      if (fault === 'deleted') w.logs.delete('a', 0)
+      // The scan between two attempts gets the right bytes, and so finds no damage.
+      else if (++reads % 2 === 1) return into.fill(0xff).length
+      if (log.isClosed) throw new DiskError('EBADF', 'closed')
+      return this.read(position, into)
+    }
+    w.logs.environment.files.dropAll()
+    const { open } = w.disk
+    w.disk.open = (path, options) => Object.assign(open.call(w.disk, path, options), { readAsync })
+    await w.logs.cleaner.removeOldSegments()
+    t.same([log.logStartOffset, next.logStartOffset, w.logs.dirs[0]!.isOnline], [0, 4, true], fault)
+  }
+})
+
+t.test('retention opens no file of a log that is deleted between two of its steps', async (t) => {
+  const w = await World.start()
+  const config = { 'retention.ms': 1 }
+  for (let i = 0; i < 10; i++) w.fill(w.create('a', config), 'x')
+  await w.logs.shutdown()
+  w.logs = await w.open()
+  w.create('a', config)
+  await w.time.run(10)
+  let workedMs = 0
+  const monotonicMs = w.time.monotonicMs.bind(w.time)
+  w.time.monotonicMs = () => monotonicMs() + workedMs
+  w.disk.hook = () => void workedMs++
+  const removing = w.logs.cleaner.removeOldSegments()
+  w.logs.delete('a', 0)
+  const opens = t.capture(w.disk, 'open', w.disk.open)
+  await Promise.all([removing, w.time.run(10)])
+  t.same(
+    opens().filter(({ args }) => String(args[0]).includes('a-0')),
+    [],
+  )
+})
+
+t.test('retention does not hide an error that is neither a disk error nor damage', async (t) => {
+  const w = await World.start()
+  w.fill(w.create('a', { 'retention.bytes': 0 }), 'x')
+  await w.time.settle()
+  w.disk.hook = ({ kind, path }) => (kind === 'rename' && path.endsWith('.log') ? new TypeError('a bug') : undefined)
+  await t.rejects(w.logs.cleaner.removeOldSegments(), { message: 'a bug' })
+})
+
+t.test('a log that is deleted while its timestamps are read gets no plan', async (t) => {
+  const w = await World.start()
+  const log = w.create('a')
+  for (const keys of ['xx', 'yy']) w.fill(log, keys)
+  await w.time.settle()
+  t.capture(log.segments[1]!, 'firstTimestamp', () => {
+    w.logs.delete('a', 0)
+    return w.time.wallMs()
+  })
+  await w.logs.cleaner.compactDirtiest()
+  t.equal(w.logs.cleaner.metrics.dirtyBytes, 0)
 })

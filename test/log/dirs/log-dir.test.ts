@@ -1,7 +1,7 @@
 import t from 'tap'
 import { DiskError } from '../../../src/base/disk.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
-import { LogDir } from '../../../src/log/dirs/log-dir.ts'
+import { LogDir, storedIdentity } from '../../../src/log/dirs/log-dir.ts'
 import { parseDirName } from '../../../src/log/file-names.ts'
 import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import { loadLogs } from '../../replica/world.ts'
@@ -37,4 +37,27 @@ t.test('a directory that the user may not write to is reported with the command 
   const disk = new MemoryDisk()
   disk.hook = () => Object.assign(new DiskError('EACCES', 'denied'), { user: { uid: 7, gid: 8 } })
   await t.rejects(loadLogs({ disk }), /uid 7 may not write to it; run chown -R 7:8/)
+})
+
+t.test('a lock that cannot be released causes only a warning', async (t) => {
+  const disk = new MemoryDisk()
+  disk.lock = () => ({
+    release() {
+      throw new DiskError('EIO', 'broken')
+    },
+  })
+  const logger = { ...silentLogger }
+  const warnings = t.capture(logger, 'warn')
+  new LogDir(disk, '/data', logger).release()
+  t.match(warnings(), [{ args: [/^cannot release the lock/, { dir: '/data', reason: 'broken' }] }])
+})
+
+t.test('a directory has an identity only if its meta.properties has both ids', async (t) => {
+  const disk = new MemoryDisk()
+  t.equal(storedIdentity(disk, '/'), undefined)
+  const nodeIds = ['version=x', 'broker.id=1', 'cluster.id=c', 'broker.id=1\ncluster.id=c'].map((text) => {
+    disk.replaceFile('/meta.properties', text)
+    return storedIdentity(disk, '/')?.nodeId
+  })
+  t.strictSame(nodeIds, [undefined, undefined, undefined, 1])
 })

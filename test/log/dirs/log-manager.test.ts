@@ -7,12 +7,15 @@ import { defaultsOf } from '../../../src/base/config.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
 import { LogManager, type LogManagerOptions } from '../../../src/log/dirs/log-manager.ts'
+import { segmentFile } from '../../../src/log/file-names.ts'
 import type { Log } from '../../../src/log/log.ts'
 import { type LogConfig, logConfig } from '../../../src/log/log-config.ts'
+import { Volume } from '../../../src/log/shared/space/volume.ts'
+import { Volumes } from '../../../src/log/shared/space/volumes.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
 import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
-import { batch, configWith, cutAtOnce, failOn, NOW_MS, TOPIC_ID } from '../world.ts'
+import { batch, batchOf, configWith, cutAtOnce, failOn, flipBit, NOW_MS, TOPIC_ID } from '../world.ts'
 
 class World {
   readonly time = new ManualTime(NOW_MS)
@@ -1074,3 +1077,242 @@ t.test(
     }
   },
 )
+
+t.test('a start without a log directory is refused', async (t) => {
+  await t.rejects(new World().open({ dirs: [] }), { name: 'LogDirError', message: 'no log directory is configured' })
+})
+
+t.test('a meta.properties of version 0 without a cluster id gets that of the other directory', async (t) => {
+  const w = new World()
+  const first = await w.open({ dirs: ['/b'] })
+  await first.shutdown()
+  w.disk.makeDir('/a')
+  w.disk.replaceFile('/a/meta.properties', 'version=0\nbroker.id=1\n')
+  await w.open({ dirs: ['/a', '/b'] })
+  t.match(w.text('/a/meta.properties'), `cluster.id=${first.clusterId}\n`)
+})
+
+t.test('a log directory goes offline if its new meta.properties cannot be synced', async (t) => {
+  const w = new World()
+  failOn(w.disk, 'sync', /a.meta\.properties$/, 'EIO')
+  const manager = await w.open({ dirs: ['/a', '/b'] })
+  await w.time.settle()
+  t.match(manager.dirs, [{ isOnline: false }, { isOnline: true }])
+})
+
+t.test('an empty directory is refused beside one that a broker has used, even if that has no logs', async (t) => {
+  const w = new World()
+  const first = await w.open()
+  first.topicIds.repair(() => undefined)
+  await first.shutdown()
+  await t.rejects(w.open({ dirs: ['/a', '/b'] }), /b is empty, while .*a is in use by node 1/)
+})
+
+t.test(
+  'a node that recovers by itself tolerates hidden folders, and others once it has used the directory',
+  async (t) => {
+    const w = new World()
+    const keys = { 'odradek.auto.recover.enable': true }
+    for (const dir of ['/a/.git', '/a/notes']) w.disk.makeDir(dir)
+    await t.rejects(w.open({ keys }), /notes is not a partition directory/)
+    w.disk.removeTree('/a/notes')
+    const manager = await w.open({ keys })
+    create(manager, 't')
+    await manager.shutdown()
+    w.disk.makeDir('/a/notes')
+    t.ok((await w.open({ keys })).get('t', 0))
+  },
+)
+
+t.test('a log that finishes loading after its directory has failed is closed again', async (t) => {
+  const w = new World()
+  const dirs = ['/a', '/b']
+  const first = await w.open({ dirs })
+  for (const topic of ['bad', 'good']) append(create(first, topic, 0, first.dirs[0]!.id))
+  first.abandon()
+  w.disk.crash('written')
+  const { readFile } = w.disk
+  w.disk.readFile = (path) => {
+    if (path.includes('bad-0')) throw new DiskError('EACCES', path)
+    return readFile.call(w.disk, path)
+  }
+  w.disk.locksOpenFiles = true
+  const manager = await w.open({ dirs, keys: { 'num.recovery.threads.per.data.dir': 2 } })
+  t.same([manager.dirs[0]!.isOnline, [...manager.all()]], [false, []])
+  t.doesNotThrow(() => w.disk.removeTree('/a/good-0'))
+})
+
+t.test('a lost log is expected from its stored start, or from 0 if only its topic id is listed there', async (t) => {
+  for (const start of [2, 0]) {
+    const w = new World()
+    const first = await w.open()
+    const log = create(first, 't')
+    append(log, 3)
+    log.highWatermark = 3
+    log.advanceLogStart(2)
+    first.topicIds.repair(() => undefined)
+    await first.shutdown()
+    w.disk.removeTree('/a/t-0')
+    if (start === 0) w.disk.replaceFile('/a/log-start-offset-checkpoint', `0\n1\n${TOPIC_ID}:t 0 0\n`)
+    t.same((await w.open()).found.formerOffsets('t-0', TOPIC_ID), { start, end: 3 })
+  }
+})
+
+t.test('the records of a log that cannot be identified are set aside before it becomes a stray', async (t) => {
+  const w = new World()
+  const first = await w.open()
+  append(create(first, 't'), 3)
+  const records = w.disk.peek(first.get('t', 0)!.segments[0]!.path)
+  await first.shutdown()
+  w.disk.remove('/a/t-0/partition.metadata')
+  const manager = await w.open()
+  manager.topicIds.repair(() => ({ topicId: TOPIC_ID, isOnlyReplica: false }))
+  manager.found.retainOnly(() => false)
+  const entries = manager.environment.setAside.list()
+  t.match(entries, [{ start: 0, end: 3, reason: 'unidentified', isLoss: true }])
+  t.same(w.disk.peek(segmentFile(entries[0]!.dir, 0, '.log')), records)
+  t.same([manager.get('t', 0), manager.strays.find(), manager.dirs[0]!.isOnline], [undefined, [], true])
+})
+
+t.test('a disk error while a stray log is taken back takes its directory offline', async (t) => {
+  const w = new World()
+  const manager = await w.open()
+  append(create(manager, 't'))
+  manager.found.retainOnly(() => false)
+  failOn(w.disk, 'rename', /stray$/, 'EIO')
+  manager.found.takeBack(({ topic }) => topic)
+  t.same([manager.get('t', 0), manager.dirs[0]!.failure?.code], [undefined, 'EIO'])
+})
+
+t.test('a stray log ends before its first damaged batch, and is left out if it goes while it is read', async (t) => {
+  const w = new World()
+  const manager = await w.open()
+  for (const count of [2, 3, 4]) append(create(manager, 't'), count)
+  manager.found.retainOnly(() => false)
+  const stray = manager.strays.find()[0]!
+  flipBit(w.disk, segmentFile(stray.dir, 0, '.log'), batch({ count: 2 }).length + 70)
+  t.same(manager.strays.endOf(stray), { offset: 2, epoch: 0 })
+  w.disk.stat = () => undefined
+  t.same(manager.strays.find(), [])
+})
+
+t.test('no log is created on a full volume, whose directory stays online', async (t) => {
+  const w = new World()
+  const system = w.options().system
+  const config = { 'odradek.disk.reserve.bytes': 80_000 }
+  const volumes = new Volumes([new Volume(resolve('/a'), { system, config, logger: silentLogger, isKept: false })])
+  const manager = await w.open({ volumes })
+  w.disk.capacityBytes = 10_000
+  volumes.all[0]!.check()
+  t.throws(() => create(manager, 't'), { code: 'ENOSPC' })
+  t.same([w.disk.exists('/a/t-0'), manager.dirs[0]!.isOnline], [false, true])
+})
+
+t.test('freeing space applies the limit of the log directory, down to the active segment', async (t) => {
+  const w = new World()
+  const manager = await w.open({ keys: { 'odradek.log.dir.retention.bytes': 1000 } })
+  const logs = Array.from({ length: 11 }, (_, partition) => create(manager, 't', partition))
+  for (const log of logs) {
+    log.appendAsLeader(batchOf(100), { leaderEpoch: 0, origin: 'client', nowMs: NOW_MS })
+    log.write()
+    log.highWatermark = 1
+  }
+  await manager.freeSpace()
+  t.same([manager.limit.removedBytes, logs[0]!.logStartOffset, logs[1]!.logStartOffset], [100, 1, 0])
+})
+
+t.test('a list of own segments that could not be written is renewed within a minute', async (t) => {
+  const w = new World()
+  const manager = await w.open({ keys: { 'odradek.auto.recover.enable': true } })
+  manager.listOwnSegments()
+  failOn(w.disk, 'write', /own-segment/, 'ENOSPC')
+  append(create(manager, 't'))
+  t.notOk(w.disk.exists('/a/own-segment-checkpoint'))
+  w.disk.hook = undefined
+  await w.time.run(60_000)
+  t.match(w.text('/a/own-segment-checkpoint'), /^t-0 0 /m)
+})
+
+t.test('a truncation writes no checkpoint into a directory that has failed', async (t) => {
+  const w = new World()
+  const manager = await w.open()
+  const log = create(manager, 't')
+  await w.time.settle()
+  manager.failDir(log.dir, new DiskError('EIO', 'broken'))
+  const operations: unknown[] = []
+  w.disk.observer = (operation) => void operations.push(operation)
+  manager.checkpoints.afterTruncation(log)
+  await w.time.settle()
+  t.same(operations, [])
+})
+
+t.test('only the latest 100,000 requests for the directory of a missing replica are kept', async (t) => {
+  const { moves } = await new World().open()
+  for (let partition = 0; partition <= 100_000; partition++) moves.requestDir('t', partition, '/a')
+  t.same([moves.requestedDirs.size, moves.requestedDirs.has('t-0')], [100_000, false])
+})
+
+t.test('only the segments of a moved log are set aside, and no other file that ends in .log', async (t) => {
+  const w = new World()
+  const manager = await w.open()
+  append(create(manager, 't'))
+  w.disk.replaceFile('/a/t-0/notes.log', 'mine')
+  manager.delete('t', 0, 'moved')
+  await w.time.settle()
+  t.match(manager.environment.setAside.list(), [{ start: 0, end: 1, bytes: batch().length }])
+})
+
+t.test('the rename of a deleted log is tried for as long as it is in use, but not after a disk error', async (t) => {
+  for (const isBroken of [false, true]) {
+    const w = new World()
+    const manager = await w.open()
+    create(manager, 't')
+    failOn(w.disk, 'rename', /t-0$/, 'EBUSY')
+    manager.delete('t', 0)
+    if (isBroken) failOn(w.disk, 'rename', /t-0$/, 'EIO')
+    await w.time.run(25_000)
+    w.disk.hook = undefined
+    await w.time.run(10_000)
+    t.same([w.disk.exists('/a/t-0'), manager.dirs[0]!.isOnline], [isBroken, !isBroken])
+  }
+})
+
+t.test('a shutdown waits for the rename of a deleted log', async (t) => {
+  const w = new World()
+  const manager = await w.open()
+  create(manager, 't')
+  failOn(w.disk, 'rename', /t-0$/, 'EBUSY')
+  manager.delete('t', 0)
+  const stopping = manager.shutdown()
+  w.disk.hook = undefined
+  await Promise.all([stopping, w.time.run(100)])
+  t.equal((await w.open()).get('t', 0), undefined)
+})
+
+t.test('a deletion after a kill leaves no timer, and writes no checkpoint', async (t) => {
+  const w = new World()
+  const manager = await w.open()
+  create(manager, 't')
+  await w.time.settle()
+  manager.abandon()
+  const writes = t.capture(manager.checkpoints, 'writeIfRoom')
+  manager.delete('t', 0)
+  await w.time.settle()
+  t.same([w.time.pending, writes()], [0, []])
+})
+
+t.test('a slow shutdown reports its progress', async (t) => {
+  const w = new World()
+  const logger = { ...silentLogger }
+  const warnings = t.capture(logger, 'warn')
+  const manager = await w.open({ logger })
+  for (const topic of ['fast', 'slow']) append(create(manager, topic))
+  const { promise: isSynced, resolve: sync } = Promise.withResolvers<void>()
+  const file = manager.environment.files.use(manager.get('slow', 0)!.segments[0]!.path, (open) => open.underlying)
+  file.syncAsync = () => isSynced
+  const stopping = manager.shutdown()
+  await w.time.run(5000)
+  sync()
+  await Promise.all([stopping, w.time.run(5000)])
+  t.match(warnings(), [{ args: ['still flushing logs to disk', { flushed: 1, of: 2 }] }])
+})

@@ -1,6 +1,7 @@
 import t from 'tap'
+import { silentLogger } from '../../../src/base/logger.ts'
 import { ReplacedFiles } from '../../../src/log/dirs/replaced-files.ts'
-import { threeSegments } from '../world.ts'
+import { failOn, threeSegments } from '../world.ts'
 
 t.test('the records of a replaced file are set aside, unless the new file has them all', async (t) => {
   const cases: [name: string, replace: (old: Buffer) => Buffer | undefined, isSaved: boolean][] = [
@@ -24,4 +25,15 @@ t.test('the records of a replaced file are set aside, unless the new file has th
       .map(({ start, end, dir }) => [start, end, disk.peek(`${dir}/${disk.list(dir)[0]!.name}`).equals(old)])
     t.same(saved, isSaved ? [[6, 9, true]] : [], name)
   }
+})
+
+t.test('a replaced file is reported even if its records cannot be set aside', async (t) => {
+  const { log, disk, environment } = await threeSegments()
+  disk.remove(log.segments[2]!.path)
+  environment.files.hasLostName = () => true
+  failOn(disk, 'makeDir', /./, 'EIO')
+  const logger = { ...silentLogger }
+  const errors = t.capture(logger, 'error')
+  t.ok(new ReplacedFiles({ ...environment, logger }, () => [log].values()).find([], 'due').has(log))
+  t.match(errors(), [{ args: [/^cannot save the records/, { reason: 'makeDir: EIO' }] }])
 })

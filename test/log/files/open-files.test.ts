@@ -1,4 +1,5 @@
 import t from 'tap'
+import { DiskError } from '../../../src/base/disk.ts'
 import { OpenFiles } from '../../../src/log/files/open-files.ts'
 import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 
@@ -21,4 +22,17 @@ t.test('a file in use keeps its place at the limit, and so its records if it has
     files.use('/used', (file) => file.size()),
     7,
   )
+})
+
+t.test('the end of a lease ignores a disk error from closing the file', async (t) => {
+  const disk = new MemoryDisk()
+  disk.replaceFile('/sent', 'records')
+  const files = new OpenFiles(disk, 8)
+  const { file, release } = files.lease('/sent')!
+  const closes = t.capture(file.underlying, 'close', () => {
+    throw new DiskError('EIO', 'broken')
+  })
+  files.drop('/sent')
+  release()
+  t.equal(closes.calls.length, 1)
 })

@@ -4,7 +4,7 @@ import { silentLogger } from '../../../src/base/logger.ts'
 import { parseDirName } from '../../../src/log/file-names.ts'
 import { runAtOnce } from '../../../src/log/files/disk-work.ts'
 import { SET_ASIDE_DIR, SetAside } from '../../../src/log/shared/set-aside.ts'
-import { batchOf, DIR, LogWorld } from '../world.ts'
+import { batchOf, DIR, failOn, LogWorld } from '../world.ts'
 
 /** Returns a flushed log with the offsets 0 to 8, in three segments of 300 bytes. */
 async function filled(): Promise<LogWorld> {
@@ -129,4 +129,29 @@ t.test('an entry whose topic is deleted while it is written stays only if it is 
     runAtOnce(setAside.expire())
     t.equal(stored(world).length, count)
   }
+})
+
+t.test('a file that is gone does not keep the others from being set aside', async (t) => {
+  const world = await filled()
+  const files = world.log.segments.map(({ path, baseOffset }) => ({ file: path, baseOffset }))
+  world.disk.remove(files[1]!.file)
+  world.environment.setAside.keep(DIR, { start: 0, end: 9, reason: 'diverged' }, files)
+  t.strictSame(stored(world), [[0, 1, 2, 6, 7, 8]])
+})
+
+t.test('a discarded copy that cannot be removed is listed, so that it expires', async (t) => {
+  const { log, disk, environment } = await filled()
+  const writer = environment.setAside.open(DIR, { start: 0, end: 3, reason: 'refetched' })
+  runAtOnce(writer.add([{ file: log.segments[0]!.path, baseOffset: 0, copy: { from: 0, to: 300 } }]))
+  failOn(disk, 'remove', /./, 'EBUSY')
+  writer.discard()
+  t.match(environment.setAside.list(), [{ start: 0, end: 3, bytes: 300 }])
+})
+
+t.test('a file that goes while its entry is measured counts as empty', async (t) => {
+  const { log, disk, time } = await filled()
+  await log.truncate({ kind: 'cut', to: 3 }, { keepAs: 'diverged' })
+  const { stat } = disk
+  disk.stat = (path) => (path.endsWith('3.log') ? undefined : stat.call(disk, path))
+  t.match([...new SetAside(disk, time, silentLogger).load('/data')], [{ bytes: 300 }])
 })

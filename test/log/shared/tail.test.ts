@@ -249,3 +249,9 @@ t.test('the buffers for small batches are used again, but not before their batch
     t.ok(arenas.size <= 25, `${arenas.size} buffers for 18 MB`)
   }
 })
+
+t.test('a read behind the last cached batch is a cache miss', async (t) => {
+  const feed = new Feed()
+  feed.add(own(KIB))
+  t.equal(feed.tail.read(1, KIB, 2, true), undefined)
+})

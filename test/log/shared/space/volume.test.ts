@@ -2,6 +2,7 @@ import fs from 'node:fs'
 import { resolve } from 'node:path'
 import t from 'tap'
 import { defaultsOf } from '../../../../src/base/config.ts'
+import { DiskError } from '../../../../src/base/disk.ts'
 import { silentLogger } from '../../../../src/base/logger.ts'
 import { createSystemDisk } from '../../../../src/base/system/disk.ts'
 import { defaultReserveBytes, Volume } from '../../../../src/log/shared/space/volume.ts'
@@ -100,4 +101,28 @@ t.test('the size of a volume is counted in fragments, where they are smaller tha
   const stats = { bsize: MIB, frsize: 4096, blocks: 1000, bavail: 10 }
   t.capture(fs, 'statfsSync', () => stats)
   t.strictSame(createSystemDisk().space(DIR), { totalBytes: 4_096_000, usableBytes: 40_960 })
+})
+
+t.test('a volume that cannot be measured refuses nothing', async (t) => {
+  const { disk, volume, leave } = volumeOf(80_000)
+  leave(0)
+  t.notOk(volume.admits('producer', 10))
+  disk.space = () => {
+    throw new DiskError('EIO', 'broken')
+  }
+  volume.check()
+  t.ok(volume.admits('producer', 10))
+})
+
+t.test('a file outside the data directories gets no room from the reserve file', async (t) => {
+  const { disk, volume, leave } = volumeOf(80_000)
+  const guarded = new Volumes([volume]).guard(disk)
+  leave(0)
+  t.throws(() => guarded.open(`${DIR}-other`, { create: true }).write(0, [Buffer.alloc(10)]), { code: 'ENOSPC' })
+})
+
+t.test('a guarded disk reports the traffic of its device', async (t) => {
+  const { disk, volume } = volumeOf(0)
+  disk.trafficOf = () => () => 7
+  t.equal(new Volumes([volume]).guard(disk).trafficOf(DIR)?.(), 7)
 })

@@ -48,7 +48,7 @@ function stage() {
     void run()
     return counts
   }
-  return { time, disk, slow, writeBack, failed, said, open, write, writer }
+  return { time, disk, slow, writeBack, failed, said, environment, open, write, writer }
 }
 
 t.test('large writers share the disk equally whatever their requests, and a small one is never held', async (t) => {
@@ -176,4 +176,11 @@ t.test('segments that go during their write-back leave the backlog, and fail not
   await time.run(500)
   t.same([writeBack.backlogBytes, failed.length], [0, 0])
   t.ok(slow.writtenBytes < 3 * UNIT)
+})
+
+t.test('the backlog counts against the budget of unwritten pages', async (t) => {
+  const { write, open, environment, writeBack } = stage()
+  write(open(), 1)
+  t.ok(writeBack.backlogBytes > 0)
+  t.equal(environment.memory.useOf('unwrittenPages'), writeBack.backlogBytes)
 })
