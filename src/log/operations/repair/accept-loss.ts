@@ -7,6 +7,7 @@ import { isAmong } from '../../state/damage/log-damage.ts'
 import type { ProducerEntry } from '../../state/producers/producer-entry.ts'
 
 type Marker = Parameters<typeof buildMarker>[0]
+type Outcome = { entry: ProducerEntry; isCommit: boolean }
 
 /**
  * Gives up the records in the known damage of a log, or in the part that `accepted` names. Empty batches take their
@@ -41,24 +42,24 @@ export async function acceptLoss(
  */
 export async function acceptLossAlone(log: Log, accepted: readonly Offsets[], nowMs: number): Promise<Offsets[]> {
   const markers = new Map<number, Marker>()
-  const ended = new Set<number | undefined>()
-  for (const { start, end } of log.damage.ranges.filter((range) => isAmong(range, accepted))) {
-    const open = (await log.repair.openTransactionsAt(start)).filter((entry) => !ended.has(entry.txnFirstOffset))
-    const known = open.flatMap((entry) => endOf(log, entry, end) ?? [])
-    // Some that have committed may still have their marker.
-    known.sort((one, other) => Number(one.isCommit) - Number(other.isCommit))
-    for (const [at, { entry, isCommit }] of known.slice(0, end - start).entries()) {
-      markers.set(start + at, markerOf(entry, isCommit, nowMs))
-      ended.add(entry.txnFirstOffset)
+  const ended = new Set<number>()
+  for (const range of log.damage.ranges.filter((range) => isAmong(range, accepted))) {
+    const known = (await log.repair.openTransactionsAt(range)).flatMap((entry) => endOf(log, entry, range.end) ?? [])
+    // Some that have committed may still have their marker. One that has got a marker may still be open in a snapshot.
+    const rank = ({ entry, isCommit }: Outcome) => (ended.has(lastOffsetOf(entry)) ? 2 : Number(isCommit))
+    known.sort((one, other) => rank(one) - rank(other))
+    for (const [at, { entry, isCommit }] of known.slice(0, range.end - range.start).entries()) {
+      markers.set(range.start + at, markerOf(entry, isCommit, nowMs))
+      ended.add(lastOffsetOf(entry))
     }
   }
   const running = new Set(
     log.producers.isPartial ? [] : log.producers.openTransactions.map(({ txnFirstOffset }) => txnFirstOffset),
   )
   const lost = await acceptLoss(log, accepted, markers)
-  if (log.damage.ranges.length > 0) return lost
   for (const entry of log.producers.openTransactions) {
     if (running.has(entry.txnFirstOffset) || entry.lastOffset >= (lost.at(-1)?.end ?? 0)) continue
+    if (log.damage.ranges.some(({ end }) => end > entry.lastOffset)) continue
     const options = { leaderEpoch: Math.max(0, log.latestEpoch), origin: 'coordinator', nowMs } as const
     log.appendAsLeader(buildMarker(markerOf(entry, false, nowMs)), options)
   }
@@ -67,31 +68,22 @@ export async function acceptLossAlone(log: Log, accepted: readonly Offsets[], no
   return lost
 }
 
-const markerOf = (
-  { producerId, epoch, coordinatorEpoch }: ProducerEntry,
-  isCommit: boolean,
-  timestamp: number,
-): Marker => ({
-  producerId,
-  producerEpoch: epoch,
-  coordinatorEpoch,
-  isCommit,
-  timestamp,
-})
+function markerOf({ producerId, epoch, coordinatorEpoch }: ProducerEntry, isCommit: boolean, nowMs: number): Marker {
+  return { producerId, producerEpoch: epoch, coordinatorEpoch, isCommit, timestamp: nowMs }
+}
+
+/** Names a transaction by its last intact batch. After a lost marker, the first offset is that of an earlier one. */
+const lastOffsetOf = ({ lastOffset, txnFirstOffset }: ProducerEntry): number => Math.max(lastOffset, txnFirstOffset!)
 
 /** Says how a transaction has ended. Returns undefined if it is open, or was aborted from `lostTo` on. */
-function endOf(
-  log: Log,
-  entry: ProducerEntry,
-  lostTo: number,
-): { entry: ProducerEntry; isCommit: boolean } | undefined {
-  const { producerId, txnFirstOffset: first = 0 } = entry
-  if (log.producers.openTransactions.some(({ txnFirstOffset }) => txnFirstOffset === first)) return undefined
+function endOf(log: Log, entry: ProducerEntry, lostTo: number): Outcome | undefined {
+  const [{ producerId }, last] = [entry, lastOffsetOf(entry)]
+  if ((log.producers.producers.get(producerId)?.txnFirstOffset ?? lostTo) <= last) return undefined
   for (const segment of log.segments)
-    for (const aborted of log.aborts.from(segment, first)) {
-      if (aborted.producerId === producerId && aborted.firstOffset <= first)
+    for (const aborted of log.aborts.from(segment, last)) {
+      if (aborted.producerId === producerId && aborted.firstOffset <= last)
         return aborted.lastOffset < lostTo ? { entry, isCommit: false } : undefined
-      if (aborted.lastStableOffset > first) return { entry, isCommit: true }
+      if (aborted.lastStableOffset > last) return { entry, isCommit: true }
     }
   return { entry, isCommit: true }
 }

@@ -13,7 +13,7 @@ import type { CopySource } from '../../state/damage/copies.ts'
 import { type DamagedRange, unreadable } from '../../state/damage/log-damage.ts'
 import type { Job } from '../../state/job-slot.ts'
 import type { ProducerEntry } from '../../state/producers/producer-entry.ts'
-import { emptyProducers, replayProducers } from '../../state/replay.ts'
+import { emptyProducers, replayProducers, replayTo } from '../../state/replay.ts'
 import type { OperationParts } from '../parts.ts'
 import type { LogReader } from '../read/log-reader.ts'
 import type { ScrubPace } from '../scrub/pace.ts'
@@ -41,7 +41,7 @@ export class Repair {
 
   /** Returns whether the log has cut this batch off, and has had another one in its place. */
   hasReplaced(batch: BatchView): boolean {
-    return this.#parts.log.truncated?.wasReplaced(batch) ?? false
+    return this.#parts.log.truncated?.wasReplaced(batch) === true
   }
 
   /** Returns a promise if the leader epochs around `offset` may be damaged. Judge a divergence there anew after it. */
@@ -110,14 +110,19 @@ export class Repair {
     if (end > log.logEndOffset) log.guard(() => roller.rollPastHole(end))
   }
 
-  /** Returns the producers that had an open transaction at `offset`, as they were then. */
-  async openTransactionsAt(offset: number): Promise<ProducerEntry[]> {
+  /** Returns the transactions that were open at damage, as they were then. Those that commit soon after it come last. */
+  async openTransactionsAt({ start, end }: Offsets): Promise<ProducerEntry[]> {
     const { log } = this.#parts
+    const { files } = log.environment
     using replayed = emptyProducers(log, log.producers.snapshots)
-    await log.inSlices(
-      reads(log.environment.files, replayProducers(log, replayed, log.logStartOffset, offset, log.logEndOffset)),
-    )
-    return replayed.openTransactions.map((entry) => entry.copy())
+    await log.inSlices(reads(files, replayProducers(log, replayed, log.logStartOffset, start, log.logEndOffset)))
+    const open = replayed.openTransactions.map((entry) => entry.copy())
+    if (open.length <= end - start) return open
+    const upTo = log.segments.from(end)[2]?.baseOffset ?? log.writtenEndOffset
+    const aborts = await log.inSlices(reads(files, replayTo(log, replayed, upTo, log.writtenEndOffset)))
+    const uncommitted = new Set<number | undefined>([...new Map(aborts).values()].flat().map((one) => one.firstOffset))
+    for (const { txnFirstOffset } of replayed.openTransactions) uncommitted.add(txnFirstOffset)
+    return open.sort((a, b) => Number(uncommitted.has(b.txnFirstOffset)) - Number(uncommitted.has(a.txnFirstOffset)))
   }
 
   scrub(segment: Segment, pace: ScrubPace, aborts: AbortChecks): Promise<Flaw | undefined> {

@@ -1,11 +1,23 @@
 import t from 'tap'
+import { encodeProducerSnapshot } from '../../../../protocol/checkpoint/producer-snapshot.ts'
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { BatchField, BatchView } from '../../../../protocol/records/batch.ts'
 import { buildMarker } from '../../../../protocol/records/control.ts'
 import { acceptLoss } from '../../../../src/log/operations/repair/accept-loss.ts'
 import { Segment } from '../../../../src/log/segment/segment.ts'
 import type { CopySource } from '../../../../src/log/state/damage/copies.ts'
-import { batchOf, cutAtOnce, flipBit, holesOf, LogWorld, NOW_MS, offsetsIn, threeSegments } from '../../world.ts'
+import {
+  batchOf,
+  cutAtOnce,
+  failOn,
+  flipBit,
+  holesOf,
+  LogWorld,
+  NOW_MS,
+  offsetsIn,
+  threeSegments,
+} from '../../world.ts'
+import { append, committed } from './transactions.ts'
 
 /** Returns a source of the batches that the log has now. */
 function copyOf(w: LogWorld, beforeRead: (copy: BatchView[]) => void = () => {}): CopySource {
@@ -213,4 +225,41 @@ t.test("a repaired active segment follows the topic's current config", async (t)
   t.equal(w.log.segments[0]!.offsetIndex.count, 3)
   for (let i = 0; i < 12; i++) w.append(batchOf(100))
   t.equal(Math.max(...w.log.segments.map(({ offsetIndex }) => offsetIndex.count)), 5)
+})
+
+t.test('a disk error in a check of the leader epochs takes the log offline, although no caller waits', async (t) => {
+  const w = await threeSegments()
+  const log = await w.reopenClean()
+  flipBit(w.disk, log.segments[1]!.path, 200 + BatchField.MAGIC, 6)
+  failOn(w.disk, 'write', /damage-checkpoint/, 'EIO')
+  void log.repair.checkEpochsAt(5)
+  await w.time.run(100)
+  t.throws(() => log.repair.checkEpochsAt(5), { code: ErrorCode.KAFKA_STORAGE_ERROR })
+})
+
+/** Returns a tiered log without a snapshot at its local start 3, and that snapshot. It has an open transaction of a. */
+async function withoutFirstSnapshot() {
+  const w = await threeSegments({ 'remote.storage.enable': true })
+  w.log.tiering.offloadBelow(3)
+  w.log.producers.snapshots.remove(3)
+  const last = { lastSequence: 0, lastOffset: 1, offsetDelta: 0, timestamp: NOW_MS }
+  const open = { producerId: 'a'.charCodeAt(0), epoch: 0, ...last, coordinatorEpoch: -1, currentTxnFirstOffset: 1 }
+  return { w, snapshot: encodeProducerSnapshot([open]) }
+}
+
+t.test('a first snapshot is not restored across damage, which may hold a marker, or at another offset', async (t) => {
+  for (const offset of [3, 6]) {
+    const { w, snapshot } = await withoutFirstSnapshot()
+    if (offset === 3) await damage(w, 0, 300)
+    await t.rejects(w.log.repair.restoreFirstSnapshot(offset, snapshot), { code: ErrorCode.OPERATION_NOT_ATTEMPTED })
+    t.ok(w.log.tiering.lacksFirstSnapshot)
+  }
+})
+
+t.test('a large active segment is closed before it is replayed for a first snapshot', async (t) => {
+  const { w, snapshot } = await withoutFirstSnapshot()
+  for (let i = 0; i < 2; i++) w.append(batchOf(600_000))
+  for (const word of ['a', 'a-', 'x']) append(w, word)
+  await w.log.repair.restoreFirstSnapshot(3, snapshot)
+  t.same([w.log.segments.at(-1)!.baseOffset, await committed(w.log, 11)], [14, '13'])
 })
