@@ -44,12 +44,12 @@ export async function lacksOnlyExpired(peers: PeerReader, partition: Partition):
 function addTombstones(tombstones: Tombstones, batch: BatchView): boolean {
   if (batch.magic < 2) return false
   for (const { key, value, offset } of readRecords(batch)) {
-    tombstones.keyBytes += key?.length ?? 0
-    if (key === null || value !== null || tombstones.keyBytes > MAX_KEY_BYTES) return false
+    if (key === null || value !== null) return false
+    tombstones.keyBytes += key.length
     const name = key.toString('latin1')
     tombstones.offsets.set(name, Math.max(offset, tombstones.offsets.get(name) ?? 0))
   }
-  return true
+  return tombstones.keyBytes <= MAX_KEY_BYTES
 }
 
 /** Also keeps track of the producers whose transactions are open. */

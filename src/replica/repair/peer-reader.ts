@@ -3,6 +3,7 @@ import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
 import { AssertionFailure } from '../../base/assert.ts'
+import { unless } from '../../base/disk.ts'
 import { OrderedTasks } from '../../base/scheduling/ordered-tasks.ts'
 import { TaskQueue } from '../../base/scheduling/task-queue.ts'
 import type { Timer, Timers } from '../../base/time.ts'
@@ -159,15 +160,14 @@ export class PeerReader {
 /** Returns the batches before the first invalid one. Apache Kafka and earlier releases send damage as it is. */
 function validPrefix(records: Buffer, offset: number): BatchView[] {
   const valid: BatchView[] = []
-  try {
+  const isCorrupt = (error: unknown) => error instanceof ProtocolError
+  return unless(isCorrupt, valid, () => {
     for (const batch of batches(records)) {
       if (!batch.verifyCrc() || batch.lastOffset < offset) break
       // Either of two batches that overlap may have the wrong base offset.
       if (batch.baseOffset < (valid.at(-1)?.nextOffset ?? 0)) return valid.slice(0, -1)
       valid.push(batch)
     }
-  } catch (error) {
-    if (!(error instanceof ProtocolError)) throw error
-  }
-  return valid
+    return valid
+  })
 }

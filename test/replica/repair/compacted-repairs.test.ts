@@ -7,7 +7,7 @@ import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { acceptLoss } from '../../../src/log/operations/repair/accept-loss.ts'
 import { AcceptedLoss } from '../../../src/log/state/damage/accepted-loss.ts'
 import { RESOURCE } from '../../../src/metadata/image.ts'
-import { type Cluster, clusterWithTopic } from '../cluster.ts'
+import { type Cluster, clusterWithTopic, ROUNDS_MS } from '../cluster.ts'
 
 async function compacted() {
   const c = await clusterWithTopic()
@@ -584,4 +584,33 @@ t.test('a reference that answers the second time in shorter pieces has not chang
   await damage(c, 1, 3)
   await c.run(10_000)
   t.same([stateOn(1), log.damage.ranges], ['w,x,y,k,z', []])
+})
+
+t.test('a record whose loss the reference has accepted is taken from a replica that has it', async (t) => {
+  const { c, write, keysOn } = await compacted()
+  for (const key of ['w', 'x', 'gone']) await write(key, Buffer.of(1))
+  await write('gone', null)
+  for (const key of 'ab') await write(key, Buffer.of(1), [1, 2, 3])
+  c.controllerResponds = false
+  const { log } = c.node(2).partition()
+  log.damage.onFound = undefined
+  await damage(c, 2, 0)
+  await c.settled(acceptLoss(log))
+  await damage(c, 1, 0)
+  await c.run(5000)
+  t.same([keysOn(1), c.node(1).partition().log.damage.lastRepairs[0]?.from], ['a,b,w,x', [2, 3]])
+})
+
+t.test('a log that is deleted while the others are asked where they begin gets no report', async (t) => {
+  const { c, log } = await withLaterStarts('compact,delete', [1, 1])
+  c.node(1).onAnswer = () => ({ logStartOffset: -1 })
+  for (const id of [2, 3]) c.node(id).receivesMetadata = false
+  c.node(1).onFetch = (request) => {
+    const isLast = request.topics[0]!.partitions[0]!.fetchOffset === log.highWatermark - 1
+    if (isLast && !log.isClosed) c.deleteTopic('t')
+    return request
+  }
+  await damage(c, 1, 3)
+  await c.run(ROUNDS_MS)
+  t.same([log.isClosed, log.damage.obstacle], [true, undefined])
 })

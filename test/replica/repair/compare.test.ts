@@ -2,6 +2,9 @@ import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { Digest } from '../../../src/log/operations/scrub/digest.ts'
 import { compareReplicas } from '../../../src/replica/repair/compare.ts'
+import { Comparisons } from '../../../src/replica/repair/comparisons.ts'
+import { ManualTime } from '../../../src/testing/manual-time.ts'
+import { storedAt } from '../world.ts'
 import { replicasWith } from './replicas.ts'
 
 type Replicas = Awaited<ReturnType<typeof replicasWith>>
@@ -104,4 +107,31 @@ t.test('a large segment is compared in ranges that leave out no batch', async (t
       ['0-2', '2-4', '4-5'],
     ],
   )
+})
+
+t.test('a segment that is compared again keeps the differences of earlier ones, and repeats none', async (t) => {
+  const all = await replicasWith('ab', 'ABcD')
+  const { log } = all.partition
+  log.roll()
+  for (const [at, value] of [...'cd'].entries())
+    log.appendAsFollower(storedAt(2 + at, 0, value).bytes, { leaderEpoch: 0 })
+  await log.write()
+  log.highWatermark = 4
+  const { digest } = all.peers
+  let tries = 0
+  all.peers.digest = async (id, partition, range) =>
+    range.start === 2 && tries++ === 0 ? ErrorCode.CORRUPT_MESSAGE : digest(id, partition, range)
+  t.strictSame([await compare(all), tries], [{ outvoted: [], open: ['0-1', '3-3'], omissions: [] }, 2])
+})
+
+t.test('an incomplete comparison is forgotten with its partition', async (t) => {
+  const { w, partition, peers } = await replicasWith('a', 'a')
+  peers.digest = async () => undefined
+  const time = new ManualTime()
+  await new Comparisons(peers, { clock: time, timers: time }).run(partition, { advance: async () => {} } as never)
+  await time.run(10_000)
+  t.equal(time.pending, 1, 'it waits for a change of the ISR')
+  w.apply(w.deleteRecord('t'))
+  await time.run(10_000)
+  t.equal(time.pending, 0)
 })

@@ -2,6 +2,7 @@ import t from 'tap'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { buildMarker } from '../../../protocol/records/control.ts'
+import { downConvert } from '../../../protocol/records/convert.ts'
 import { lacksOnlyExpired } from '../../../src/replica/repair/expired-gaps.ts'
 import { replicasOf } from './replicas.ts'
 
@@ -14,6 +15,7 @@ const record = (baseOffset: number, key: string, value: Buffer | null, isTransac
 }
 const abort = (baseOffset: number) =>
   BatchView.at(buildMarker({ ...PRODUCER, baseOffset, coordinatorEpoch: 0, isCommit: false, timestamp: 1 }))
+const legacy = ({ bytes }: BatchView) => BatchView.at(downConvert([bytes], 1))
 
 t.test('a gap passes for compaction only if no record of the log needs what another replica has there', async (t) => {
   const value = Buffer.of(1)
@@ -23,6 +25,7 @@ t.test('a gap passes for compaction only if no record of the log needs what anot
     ['a value', record(0, 'a', value), record(1, 'b', value), false],
     ['a marker without records', record(0, 'a', value), abort(1), true],
     ['the marker of an own record', record(0, 'a', value, true), abort(1), false],
+    ['a tombstone in a format before 0.11', record(0, 'a', value), legacy(record(1, 'b', null)), false],
     ['no answer', record(0, 'a', value), undefined, false],
   ]
   for (const [what, own, elsewhere, passes] of cases) {
@@ -31,4 +34,11 @@ t.test('a gap passes for compaction only if no record of the log needs what anot
     Object.defineProperty(partition.log.damage, 'ranges', { value: [{ start: 1, end: 2 }] })
     t.equal(await lacksOnlyExpired(peers, partition), passes, what)
   }
+})
+
+t.test('a marker of an ended transaction is not needed, whatever gaps the logs have', async (t) => {
+  const own = [record(0, 'a', Buffer.of(1), true), abort(1), record(6, 'b', Buffer.of(1))]
+  const { partition, peers } = await replicasOf(own, [abort(3)])
+  Object.defineProperty(partition.log.damage, 'ranges', { value: [{ start: 3, end: 6 }] })
+  t.ok(await lacksOnlyExpired(peers, partition))
 })

@@ -74,3 +74,8 @@ t.test('a replica that has missed one question of an attempt does not count as h
     t.strictSame(copies.answered, [1], absence)
   }
 })
+
+t.test('a range in which all replicas have a gap is a gap, and is not missing', async (t) => {
+  const after = [storedAt(3, 2)]
+  t.strictSame(await damaged([after, after]).copies.read(0, 3), { batches: [], next: 3 })
+})

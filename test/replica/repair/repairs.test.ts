@@ -2,12 +2,14 @@ import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { batches } from '../../../protocol/records/batch.ts'
 import { DiskError } from '../../../src/base/disk.ts'
+import { type Logger, silentLogger } from '../../../src/base/logger.ts'
 import type { Log } from '../../../src/log/log.ts'
 import { acceptLoss } from '../../../src/log/operations/repair/accept-loss.ts'
 import { AcceptedLoss } from '../../../src/log/state/damage/accepted-loss.ts'
 import { RESOURCE } from '../../../src/metadata/image.ts'
-import { holesOf } from '../../log/world.ts'
+import { failOn, holesOf } from '../../log/world.ts'
 import { type Cluster, clusterWithTopic, ROUNDS_MS } from '../cluster.ts'
+import { batch, World } from '../world.ts'
 
 /** Returns a cluster whose partition has six batches of one record, none of them in memory. */
 async function filled(config = {}): Promise<Cluster> {
@@ -288,4 +290,144 @@ t.test('a replica that may be elected keeps its damaged offsets when it truncate
     await c.run(20_000)
     t.same([c.bytes(1).equals(c.bytes(3)), holesOf(c.node(1).partition().log)], [true, []])
   }
+})
+
+t.test('a shutdown ends the reads that wait for a repair, and starts no new one', async (t) => {
+  const c = await filled({ 'odradek.auto.recover.enable': true })
+  const { log } = c.node(3).partition()
+  const read = async (offset: number) => log.read({ offset, upTo: 6, maxBytes: 1, minOneBatch: true })
+  const isCorrupt = { code: ErrorCode.CORRUPT_MESSAGE }
+  c.pause(3)
+  zero(c, 3, 1, 2)
+  const waiting = t.rejects(read(1), isCorrupt)
+  await c.run(100)
+  c.node(3).replicas.shutdown()
+  await c.settled(waiting)
+  zero(c, 3, 4, 5)
+  await c.settled(t.rejects(read(4), isCorrupt))
+  t.notOk(log.damage.hasRepairJob)
+})
+
+t.test('a repair ends without a report if its topic is deleted while it asks the other replicas', async (t) => {
+  const c = await filled()
+  const { log } = c.node(1).partition()
+  for (const id of [1, 2]) zero(c, id, 2, 3)
+  const release = holdReads(c, 3)
+  c.node(3).receivesMetadata = false
+  void c.read(c.node(1), 2)
+  await c.run(100)
+  c.deleteTopic('t')
+  release()
+  await c.run(ROUNDS_MS)
+  t.same([log.damage.obstacle, log.damage.hasRepairJob, c.alterRequests], [undefined, false, []])
+})
+
+/** Returns a cluster whose stopped broker 1 has lost the segment with offset 1. Leader epoch 2 begins at offset 4. */
+async function withoutSegment(): Promise<Cluster> {
+  const c = await clusterWithTopic({ topic: { config: { 'internal.segment.bytes': '100' } } })
+  for (const value of 'abcd') void c.append([value])
+  await c.run(ROUNDS_MS)
+  for (const leader of [2, 1]) c.change({ leader })
+  void c.append(['e'])
+  await c.run(ROUNDS_MS)
+  c.controllerResponds = false
+  const { path } = c.node(1).partition().log.segments[1]!
+  await c.node(1).stop()
+  for (const file of c.node(1).disk.paths()) if (file.startsWith(path.replace('.log', ''))) c.node(1).disk.remove(file)
+  return c
+}
+
+t.test('a gap in doubt in a topic without compaction waits for all replicas, and says so', async (t) => {
+  const c = await withoutSegment()
+  for (const id of [2, 3]) await c.node(id).stop()
+  c.node(1).disk.replaceFile('/data/t-0/segment-gap-checkpoint', 'damaged')
+  await c.start(1)
+  await c.run(ROUNDS_MS)
+  t.match(c.node(1).partition().log.damage, { ranges: [{ mayBeCompacted: true }], obstacle: /waiting for 2 more/ })
+  await c.start(3)
+  await c.run(10_000)
+  t.same(c.bytes(1), c.bytes(3))
+})
+
+t.test('a wrong list of leader epochs is corrected before records are given up for lack of a copy', async (t) => {
+  const c = await withoutSegment()
+  c.node(1).disk.replaceFile('/data/t-0/leader-epoch-checkpoint', '0\n3\n0 0\n1 1\n2 4\n')
+  new AcceptedLoss(c.node(1).disk, '/data/t-0').write([{ start: 1, end: 2 }])
+  await c.start(1)
+  await c.run(10_000)
+  t.same(c.bytes(1), c.bytes(3))
+})
+
+/** Starts the only replica of three segments after `change`. It has yet to get its metadata. */
+async function alone(change: (w: World, log: Log) => void, config: Record<string, string> = {}) {
+  const spec = { config: { 'internal.segment.bytes': '100', ...config } }
+  const before = await World.start()
+  before.createTopic('t', spec)
+  for (const value of 'abc') await before.produce(batch([value]))
+  const { log } = before.partition('t')
+  await before.logs.shutdown(1n)
+  change(before, log)
+  const lines: string[] = []
+  const note = (level: string) => (message: string) => void lines.push(`${level}: ${message}`)
+  const logger: Logger = { ...silentLogger, info: note('info'), warn: note('warn'), error: note('error') }
+  const w = await World.start({ disk: before.disk, logger })
+  return { w, lines, open: () => void w.createTopic('t', spec) }
+}
+
+const removeSegment = (index: number) => (w: World, log: Log) => {
+  for (const file of w.disk.paths())
+    if (file.startsWith(log.segments[index]!.path.replace('.log', ''))) w.disk.remove(file)
+}
+
+function leaveGapInDoubt(w: World, log: Log): void {
+  removeSegment(1)(w, log)
+  w.disk.replaceFile(`${log.dir}/segment-gap-checkpoint`, 'damaged')
+}
+
+t.test('the only replica warns of a gap that it cannot check, unless the topic is compacted', async (t) => {
+  for (const [policy, level] of Object.entries({ delete: 'warn', compact: 'info' })) {
+    const { lines, open } = await alone(leaveGapInDoubt, { 'cleanup.policy': policy })
+    open()
+    t.match(lines.join('\n'), `${level}: no replica can check the unlisted gaps`)
+  }
+})
+
+t.test('a disk error while it lists that gap takes the replica offline, and not the broker', async (t) => {
+  const { w, open } = await alone(leaveGapInDoubt)
+  failOn(w.disk, 'write', /gap-checkpoint/, 'EIO')
+  open()
+  t.equal((await w.fetchOne()).errorCode, ErrorCode.KAFKA_STORAGE_ERROR)
+})
+
+t.test('an accepted loss of other offsets is dropped, and gives up nothing', async (t) => {
+  const { w, lines, open } = await alone(removeSegment(1))
+  new AcceptedLoss(w.disk, '/data/t-0').write([{ start: 2, end: 3 }])
+  open()
+  await w.time.run(1000)
+  t.same([new AcceptedLoss(w.disk, '/data/t-0').exists, holesOf(w.partition('t').log)], [false, [{ from: 1, to: 2 }]])
+  t.notMatch(lines.join(), 'gave up')
+})
+
+const TIERED = { 'remote.storage.enable': 'true' }
+
+t.test('oldest segments that were removed after their upload are not downloaded again', async (t) => {
+  const { w, lines, open } = await alone(removeSegment(0), TIERED)
+  open()
+  const { log } = w.partition('t')
+  t.capture(log.tiering, 'refresh')
+  t.capture(log.tiering, 'uploadedEnd', () => 2)
+  const reads = t.capture(log.tiering, 'read')
+  await w.time.run(1000)
+  t.same([holesOf(log), reads(), lines.filter((line) => !line.startsWith('info'))], [[{ from: 0, to: 1 }], [], []])
+})
+
+t.test('no loss is reported of a topic that is deleted while the store is asked', async (t) => {
+  const { w, lines, open } = await alone(removeSegment(1), TIERED)
+  open()
+  const { repair, tiering } = w.partition('t').log
+  t.capture(tiering, 'refresh')
+  const run = repair.run.bind(repair)
+  repair.run = (source, ranges) => run(source, ranges).finally(() => w.apply(w.deleteRecord('t')))
+  await w.time.run(1000)
+  t.same([w.image.topics.byName.size, lines.filter((line) => line.startsWith('error'))], [0, []])
 })
