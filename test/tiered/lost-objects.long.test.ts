@@ -86,3 +86,25 @@ for (const uploads of ['succeed', 'fail'])
     await topic.offloaded()
     t.same((await topic.read()).slice(0, 5), ['v0000', 'v0001', 'v0002', 'v0004', 'v0005'])
   })
+
+t.test(
+  'a give-up whose upload fails leaves no objects behind, even if the store refuses deletions for a while',
+  async (t) => {
+    const topic = await simulated(t)
+    const { bucket } = topic
+    await topic.fill(10)
+    bucket.objects.delete(topic.keys()[1]!)
+    const before = topic.keys('')
+    bucket.faults = (operation, key) =>
+      !key.startsWith('odradek/') && (operation === 'delete' || (operation === 'put' && key.endsWith('.rsm-manifest')))
+        ? { failure: 'unavailable' }
+        : undefined
+    t.match((await topic.scrub('accept-loss')).partitions, [{ failure: String }])
+    t.ok(topic.keys('').length > before.length)
+    bucket.faults = () => undefined
+    await topic.rounds()
+    t.same(topic.keys(''), before)
+    t.same(await lossesOf(topic, 'accept-loss'), ['3-6'])
+    t.same(await topic.read(), [...numbered(0, 3), ...numbered(6, 10)])
+  },
+)

@@ -15,12 +15,21 @@ import { readVerified } from '../verified-batches.ts'
 import type { Salvage } from './salvage.ts'
 import { READ_BYTES, sourceOf, verifySegment } from './verify.ts'
 
+type Planned = Omit<Salvage, 'lost'>
+
 /** Replaces a segment by one that has its intact batches. Readers pass the lost offsets as they pass compacted ones. */
 export async function giveUp(context: TieringContext, saved: Salvage): Promise<void> {
   const { ownership, metadata, logger } = context
   const { segment: old, log } = saved.wreck
   await ownership.ensure()
-  const segment = await storeSalvage(context, saved)
+  const segment = newSegment(context, saved)
+  try {
+    await storeSalvage(context, saved, segment)
+  } catch (error) {
+    // The leader deletes only listed objects. Listed any earlier, they would be deleted during the upload.
+    await metadata.write([segment], SEGMENT_STATE.COPY_STARTED, SEGMENT_STATE.DELETE_STARTED)
+    throw error
+  }
   await metadata.add([segment])
   if (metadata.known(segment).stateOf(segment) !== SEGMENT_STATE.COPY_FINISHED)
     throw unavailable('the segment with the intact records is not listed')
@@ -34,20 +43,12 @@ export async function giveUp(context: TieringContext, saved: Salvage): Promise<v
   if (old !== undefined) await deleteSegments(context, [old])
 }
 
-/** Uploads and verifies the planned segment. */
-export async function storeSalvage(context: TieringContext, saved: Omit<Salvage, 'lost'>): Promise<RemoteSegment> {
-  const { store, random, cluster, brokerId, environment } = context
+function newSegment({ random, cluster, brokerId, environment }: TieringContext, saved: Planned): RemoteSegment {
   const { log, epochs, start, end } = saved.wreck
   assert(start < end && !isRehearsal(cluster.image()), 'a made segment has offsets, and is not of a rehearsal')
-  const offset = Buffer.alloc(saved.index.length * OFFSET_ENTRY_BYTES)
-  for (const [i, entry] of saved.index.entries()) {
-    offset.writeInt32BE(entry.offset - start, i * OFFSET_ENTRY_BYTES)
-    offset.writeInt32BE(entry.position, i * OFFSET_ENTRY_BYTES + 4)
-  }
-  const transaction = encodeTxnIndex(saved.aborts)
-  const segment = {
+  return {
     ...log.partition,
-    segmentId: newSegmentId(random, cluster.id, transaction),
+    segmentId: newSegmentId(random, cluster.id, encodeTxnIndex(saved.aborts)),
     startOffset: start,
     endOffset: end - 1,
     sizeBytes: saved.sizeBytes,
@@ -55,13 +56,27 @@ export async function storeSalvage(context: TieringContext, saved: Omit<Salvage,
     brokerId,
     eventTimestampMs: Math.floor(environment.clock.wallMs()),
     leaderEpochs: epochsIn(epochs, start, end),
-    txnIndexEmpty: transaction.length === 0,
+    txnIndexEmpty: saved.aborts.length === 0,
     customMetadata: null,
   }
-  await store.upload(segment, contentOf(context, saved), {
+}
+
+/** Uploads and verifies the planned segment. */
+export async function storeSalvage(
+  context: TieringContext,
+  saved: Planned,
+  segment = newSegment(context, saved),
+): Promise<RemoteSegment> {
+  const { epochs, start, end } = saved.wreck
+  const offset = Buffer.alloc(saved.index.length * OFFSET_ENTRY_BYTES)
+  for (const [i, entry] of saved.index.entries()) {
+    offset.writeInt32BE(entry.offset - start, i * OFFSET_ENTRY_BYTES)
+    offset.writeInt32BE(entry.position, i * OFFSET_ENTRY_BYTES + 4)
+  }
+  await context.store.upload(segment, contentOf(context, saved), {
     offset,
     timestamp: Buffer.alloc(0),
-    transaction,
+    transaction: encodeTxnIndex(saved.aborts),
     leaderEpoch: Buffer.from(encodeLeaderEpochCheckpoint(epochsIn(epochs, 0, end))),
     producerSnapshot: saved.snapshot,
   })
