@@ -14,7 +14,7 @@ import { inQueue, Job } from './job.ts'
 import { Copier } from './lead/copier.ts'
 import { deleteLateObjects, deleteSegments, deleteSetAside } from './lead/deletion.ts'
 import { obsoleteSegments, retainedStart } from './lead/expiry.ts'
-import { abortLostTransactions, resume, storedBeyond } from './lead/resume.ts'
+import { abortLostTransactions, doubtOf, resume, storedBeyond } from './lead/resume.ts'
 import { StoreCheck } from './lead/store-check.ts'
 import type { Catalog } from './metadata/catalog.ts'
 import { belongsTo, gapsIn, uploadedEnd } from './metadata/lineage.ts'
@@ -244,9 +244,15 @@ export class TieredReplica {
   }
 
   async #compare(): Promise<void> {
-    await inQueue(this.#limits.uploads, () => this.storeCheck.run(this.#partition))
-    await resume(this.#context, this.#partition, false)
-    abortLostTransactions(this.#context, this.#partition)
+    const partition = this.#partition
+    await inQueue(this.#limits.uploads, () => this.storeCheck.run(partition))
+    try {
+      await resume(this.#context, partition, false)
+    } finally {
+      // A leader that has stopped waiting would give out stored offsets again while the operator decides.
+      if (doubtOf(this.#context, partition)) partition.awaitsStore ||= partition.log.tiering.compareEnd()
+    }
+    abortLostTransactions(this.#context, partition)
   }
 
   /** Returns false if the store must first be compared again, as after a take-over. */

@@ -1,9 +1,11 @@
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { ELECTION_TYPE } from '../../protocol/api/43-elect-leaders.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { segmentFile } from '../../src/log/file-names.ts'
 import { REMOTE_METADATA_TOPIC } from '../../src/metadata/topic-names.ts'
+import { MetadataPartition } from '../../src/tiered/metadata/metadata-partition.ts'
+import { LocalLayout } from '../../src/tiered/store/local-layout.ts'
 import { batchOf } from '../api/harness.ts'
 import { numbered, type TieredTopic, tiered } from './harness.ts'
 import { beginTransaction, endTransaction, simulated } from './restore/simulated.ts'
@@ -234,4 +236,56 @@ t.test('uploads wait for as many brokers as the offsets topic needs', async (t) 
   topic.cluster.addNode(2).boot()
   await topic.offloaded()
   t.equal(topic.cluster.partition(REMOTE_METADATA_TOPIC).replicas.length, 2)
+})
+
+/** Elects a leader that lacks stored records and their snapshots. It serves, since it cannot read the metadata yet. */
+async function servingUnawares(t: Test) {
+  const topic = await simulated(t, { brokers: 3, replicas: [1, 2] })
+  const { cluster, bucket } = topic
+  await topic.write(numbered(0, 1))
+  await cluster.stop(2)
+  await cluster.waitForController()
+  await topic.write(numbered(1, 19))
+  await topic.offloaded()
+  for (const key of topic.keys('.snapshot')) bucket.objects.get(key)![9]! ^= 1
+  const { promise, resolve: letRead } = Promise.withResolvers<void>()
+  const { refresh } = MetadataPartition.prototype
+  t.capture(MetadataPartition.prototype, 'refresh', function (this: MetadataPartition) {
+    return promise.then(() => refresh.call(this))
+  })
+  await electUncleanly(topic)
+  await cluster.run(70_000)
+  t.equal(await topic.offset(-1), 1)
+  return { topic, letRead }
+}
+
+t.test('a leader that learns of lost snapshots after its wait has ended stops serving again', async (t) => {
+  const { topic, letRead } = await servingUnawares(t)
+  letRead()
+  await topic.rounds(10)
+  await t.rejects(topic.write(numbered(1, 2, 'n')), /NOT_LEADER/)
+  t.match((await topic.scrub('accept-loss')).losses, [{ start: 18, reason: /may count as committed/ }])
+  await topic.cluster.until(() => !topic.cluster.replica(2).awaitsStore, 'the leader serves')
+  t.equal(await topic.offset(-1), 18)
+})
+
+t.test('a leader that takes a record while it looks for snapshots goes on, and a scrub checks it', async (t) => {
+  const { topic, letRead } = await servingUnawares(t)
+  const { promise, resolve: letDownload } = Promise.withResolvers<void>()
+  const { index } = LocalLayout.prototype
+  const reads = t.capture(
+    LocalLayout.prototype,
+    'index',
+    function (this: LocalLayout, ...args: Parameters<typeof index>) {
+      return promise.then(() => index.apply(this, args))
+    },
+  )
+  letRead()
+  await topic.rounds(10)
+  t.ok(reads().length > 0)
+  await topic.write(numbered(1, 2, 'n'))
+  letDownload()
+  await topic.rounds(10)
+  t.notMatch((await topic.scrub('scrub')).losses.map(({ reason }) => reason).join(), /may count as committed/)
+  t.equal(await topic.offset(-1), 2)
 })

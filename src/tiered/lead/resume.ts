@@ -36,10 +36,12 @@ export const DOUBT_REASON =
 
 const doubts = new WeakMap<Partition, Doubt>()
 
-export const doubtOf = (partition: Partition): Doubt | undefined =>
-  partition.isLeader && (doubts.get(partition)?.offset ?? 0) > partition.log.logEndOffset
-    ? doubts.get(partition)
-    : undefined
+/** A doubt ends when the leader no longer has to continue there, also because it has taken a record. */
+export function doubtOf({ metadata }: TieringContext, partition: Partition): Doubt | undefined {
+  const doubt = doubts.get(partition)
+  if (doubt === undefined || !partition.isLeader) return undefined
+  return storedBeyond(metadata.known(partition.log), partition)?.last.endOffset === doubt.offset - 1 ? doubt : undefined
+}
 
 /**
  * Moves the leader's log behind the stored records. An empty log also moves to the log start that the store has noted.

@@ -53,7 +53,7 @@ export class StoreScrub {
   async #scrub(partition: Partition): Promise<void> {
     const { metadata } = this.#context
     const { log, leaderEpoch, topic, index } = partition
-    const doubt = doubtOf(partition)
+    const doubt = doubtOf(this.#context, partition)
     if (doubt !== undefined) {
       doubt.isAccepted ||= this.#task.kind === 'accept-loss'
       const place = { topic, partition: index, start: doubt.offset, end: doubt.offset }
