@@ -1,5 +1,6 @@
 import t from 'tap'
 import { decodeProducerSnapshot } from '../../protocol/checkpoint/producer-snapshot.ts'
+import { keeperOf } from '../../src/entry/cli/scrub/store-report.ts'
 import { segmentFile } from '../../src/log/file-names.ts'
 import { numbered, type TieredTopic } from './harness.ts'
 import { beginTransaction, endTransaction, loseDisk, removeAll, restore, simulated } from './restore/simulated.ts'
@@ -108,3 +109,28 @@ t.test(
     t.same(await topic.read(), [...numbered(0, 3), ...numbered(6, 10)])
   },
 )
+
+t.test('the command knows that a follower whose disk begins inside a lost segment has a copy', async (t) => {
+  const topic = await simulated(t, { brokers: 3, replicas: [1, 2], topic: { 'local.retention.bytes': '-2' } })
+  const { cluster } = topic
+  await topic.write(numbered(0, 4))
+  cluster.replica(2).log.roll()
+  await topic.write(numbered(4, 10))
+  await topic.rounds(10)
+  cluster.replica(1).log.tiering.offloadBelow(6)
+  cluster.replica(2).log.tiering.offloadBelow(4)
+  topic.bucket.objects.delete(topic.keys()[1]!)
+  const keepers = async () => {
+    const task = { kind: 'scrub', reads: false, id: String(topic.leader) } as const
+    const { scrub } = await cluster.components(2).broker!.tiering!.ask(task)
+    const led = await topic.scrub('scrub')
+    const rounds = new Map([
+      [2, scrub!],
+      [topic.leader, led],
+    ])
+    return led.losses.map((loss) => [loss.start, loss.end, keeperOf({ name: 'store', rounds, unchecked: [] }, loss)])
+  }
+  t.strictSame(await keepers(), [[3, 6, 2]])
+  await topic.reassign([2])
+  t.strictSame(await keepers(), [[3, 4, undefined]], 'as the leader it uploads its part')
+})

@@ -16,11 +16,14 @@ export const storeProgress = (rounds: readonly StoreScrubRound[]): string =>
 export const lossesIn = ({ rounds }: ClusterStoreScrub): RemoteLoss[] =>
   [...rounds.values()].flatMap(({ losses }) => losses)
 
-/** Returns a broker that still has the lost records on its disk. */
+/** Returns a broker that still has some of the lost records on its disk. */
 export const keeperOf = ({ rounds }: ClusterStoreScrub, loss: RemoteLoss): number | undefined =>
   [...rounds].find(([, { partitions }]) =>
     partitions.some(
-      (one) => partitionKey(one) === partitionKey(loss) && one.localStart <= loss.start && !loss.isBeyondDisks,
+      (one) =>
+        partitionKey(one) === partitionKey(loss) &&
+        one.localStart <= Math.max(loss.start, loss.end - 1) &&
+        !loss.isBeyondDisks,
     ),
   )?.[0]
 
