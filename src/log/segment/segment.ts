@@ -35,6 +35,7 @@ import { SegmentDamage } from './segment-damage.ts'
 import { VerifiedBytes } from './verified-bytes.ts'
 
 const REMOVED = Number.POSITIVE_INFINITY
+const BLOCK_BYTES = 64 * 1024
 
 export interface SegmentOptions {
   disk: Disk
@@ -101,8 +102,8 @@ export class Segment {
   readonly damage = new SegmentDamage()
   /** True if the segment has leader epochs that the log's cache cannot hold, because they do not ascend. */
   hasUnlistedEpochs = false
-  /** True if a batch without records is among those that this process has written or read. */
-  hasEmptyBatches = false
+  /** The blocks of the file in which this process has written or read a batch without records. */
+  #emptyBlocks: Set<number> | undefined
   /** The moment of the last cut. A segment that has left the log counts as changed since any mark. */
   #changedAt: number = BEFORE_ALL_CHANGES
   /** True if tiered storage is to take the segment off the disk, because its log directory exceeds its limit. */
@@ -276,7 +277,7 @@ export class Segment {
    */
   index(batch: BatchView, position: number, indexIntervalBytes: number): void {
     if (position === 0) this.#firstTimestamp = batch.maxTimestamp
-    if (batch.sizeInBytes === BATCH_OVERHEAD) this.hasEmptyBatches = true
+    this.noteIfEmpty(batch, position)
     if (batch.maxTimestamp > this.maxTimestamp.timestamp) {
       this.#max = { timestamp: batch.maxTimestamp, offset: batch.lastOffset }
       this.age.isMaxConfirmed = true
@@ -285,6 +286,18 @@ export class Segment {
       this.offsetIndex.append(batch.lastOffset, position)
       this.timeIndex.maybeAppend(this.maxTimestamp)
     }
+  }
+
+  noteIfEmpty(batch: BatchView, position: number): void {
+    if (batch.sizeInBytes !== BATCH_OVERHEAD) return
+    this.#emptyBlocks ??= new Set()
+    this.#emptyBlocks.add(Math.floor(position / BLOCK_BYTES))
+  }
+
+  mayHaveEmptyBatches(position: number, bytes: number): boolean {
+    for (let at = Math.floor(position / BLOCK_BYTES); at * BLOCK_BYTES < position + bytes; at++)
+      if (this.#emptyBlocks?.has(at)) return true
+    return false
   }
 
   /**

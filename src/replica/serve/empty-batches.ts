@@ -47,15 +47,17 @@ function withoutRuns(slice: SliceToSend): SliceToSend {
   const kept: Buffer[] = []
   let wasEmpty = false
   for (const bytes of buffersOf(slice.records)) {
-    let end = 0
-    for (const batch of batches(bytes)) {
-      const isEmpty = batch.recordCount === 0
-      if (isEmpty && wasEmpty) kept.pop()
-      kept.push(batch.bytes)
+    let from = 0
+    for (const { recordCount, start, end } of batches(bytes)) {
+      const isEmpty = recordCount === 0
+      if (isEmpty) {
+        if (wasEmpty) kept.pop()
+        kept.push(bytes.subarray(from, start), bytes.subarray(start, end))
+        from = end
+      }
       wasEmpty = isEmpty
-      end += batch.sizeInBytes
     }
-    if (end < bytes.length) kept.push(bytes.subarray(end))
+    if (from < bytes.length) kept.push(bytes.subarray(from))
   }
   const bytes = kept.reduce((sum, { length }) => sum + length, 0)
   if (bytes === slice.bytes) return slice

@@ -1,16 +1,21 @@
 import t from 'tap'
 import { BATCH_OVERHEAD, batches } from '../../../protocol/records/batch.ts'
-import { buffersOf } from '../../../src/base/chunks.ts'
+import { buffersOf, isFileRange } from '../../../src/base/chunks.ts'
+import { giveBack } from '../../../src/base/slabs.ts'
 import { filler } from '../../../src/log/state/damage/copies.ts'
 import { readPastEmpty } from '../../../src/replica/serve/empty-batches.ts'
 import { batch, LogWorld } from '../../log/world.ts'
 
-/** Returns a log with a record for each `r` and an empty batch for each `-`. A `|` begins a segment. */
+const LARGE_BYTES = 64 * 1024
+
+/** Returns a log with a record for each `r`, a large one for each `R`, and an empty batch for each `-`. A `|` begins a segment. */
 function logOf(shape: string): LogWorld {
   const w = new LogWorld()
   for (const kind of shape) {
     const baseOffset = w.log.logEndOffset
-    const bytes = kind === 'r' ? batch({ baseOffset, leaderEpoch: 0 }) : filler(baseOffset, baseOffset + 1, 0).bytes
+    const valueBytes = kind === 'R' ? LARGE_BYTES : 10
+    const bytes =
+      kind === '-' ? filler(baseOffset, baseOffset + 1, 0).bytes : batch({ baseOffset, leaderEpoch: 0, valueBytes })
     if (kind === '|') w.log.roll()
     else w.log.appendAsFollower(bytes, { leaderEpoch: 0 })
   }
@@ -63,6 +68,31 @@ t.test('a consumer gets only the last of several empty batches in a row', async 
         t.strictSame([offsets, bytes], [expected, sent.length], `${shape}, ${state}, ${read} read`)
       }
     }
+})
+
+t.test('only the reads near an empty batch are not sent from the file', async (t) => {
+  for (const state of ['written', 'reopened']) {
+    const w = logOf('--RRR--R|r')
+    if (state === 'reopened') await w.reopenClean({ highWatermark: w.log.logEndOffset })
+    w.forgetTail()
+    const read = async (offset: number) => {
+      const options = {
+        offset,
+        maxBytes: LARGE_BYTES + 300,
+        upTo: w.log.logEndOffset,
+        minOneBatch: true,
+        enoughBytes: 1,
+      }
+      const { records } = await readPastEmpty(w.log, options, () => true)
+      const sent = records.some(isFileRange)
+        ? 'file'
+        : buffersOf(records).flatMap((bytes) => [...batches(bytes)].map(({ baseOffset }) => baseOffset))
+      giveBack(records)
+      return sent
+    }
+    for (const pass of ['first', 'second'])
+      t.strictSame([await read(0), await read(3), await read(4)], [[1, 2], 'file', [4, 6]], `${state}, ${pass} pass`)
+  }
 })
 
 t.test('a batch that is cut off at the limit stays behind the empty batches', async (t) => {

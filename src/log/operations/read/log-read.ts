@@ -145,7 +145,7 @@ function cutAt(bytes: Buffer, slice: SegmentSlice, limit: number, upTo: number, 
     }
     if (at + batch.sizeInBytes > limit) break
     checks.content(batch, slice.position + at)
-    if (batch.sizeInBytes === BATCH_OVERHEAD) slice.segment.hasEmptyBatches = true
+    slice.segment.noteIfEmpty(batch, slice.position + at)
     at += batch.sizeInBytes
     next = batch.nextOffset
   }

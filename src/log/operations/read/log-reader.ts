@@ -181,7 +181,8 @@ export class LogReader {
   #asRange(slice: SegmentSlice<unknown>, { upTo }: ReadOptions): SegmentSlice<FileRange> | undefined {
     const { segment, position, bytes } = slice
     // The caller must see the bytes to tell which batches have records.
-    const isAllowed = bytes > 0 && !segment.hasEmptyBatches && isCommitted(this.#log, segment, position + bytes, upTo)
+    if (segment.mayHaveEmptyBatches(position, bytes)) return undefined
+    const isAllowed = bytes > 0 && isCommitted(this.#log, segment, position + bytes, upTo)
     const knownNext = slice.next?.offset
     const findNext = (file: DiskFile) => knownNext ?? offsetAfterRange(segment, file, position, bytes)
     const range = isAllowed ? segment.range(position, bytes, findNext) : undefined
@@ -232,7 +233,7 @@ export class LogReader {
       segmentBaseOffset: segment.baseOffset,
       position,
     }
-    if (segment.hasEmptyBatches) result.mayHaveEmptyBatches = true
+    if (segment.mayHaveEmptyBatches(position, bytes)) result.mayHaveEmptyBatches = true
     if (slice.leftOutBytes) result.leftOutBytes = slice.leftOutBytes
     if (options.isolated) {
       const { segments, logEndOffset } = this.#log
