@@ -212,21 +212,24 @@ export function* findByTimestamp(
   }
 }
 
-/** Finds the first record with the segment's largest timestamp. */
+/** Both fields must agree, since damage may have changed one. */
+const isEmptyBatch = (batch: BatchView): boolean => batch.recordCount === 0 && batch.sizeInBytes === BATCH_OVERHEAD
+
+/** Finds the first of the segment's records with the largest timestamp. */
 export function* findMaxTimestamp(log: LogState, segment: Segment, isAlone: boolean): Search {
   const first = yield* segment.locate(segment.maxTimestamp.offset)
   if (first === undefined) return undefined
-  let { exactMaxTimestamp, sizeInBytes } = first.batch
-  let { position } = first
-  if (typeof exactMaxTimestamp === 'bigint') {
-    // The segment rounds timestamps above 2^53, so the batch `first` may not really have the largest timestamp. Compare
-    // the exact timestamps of `first` and all later batches.
-    yield* walk(segment, first.position, (batch, at) => {
-      if (batch.exactMaxTimestamp <= exactMaxTimestamp) return false
+  const isEmpty = isEmptyBatch(first.batch)
+  let exactMaxTimestamp = isEmpty ? -1 : first.batch.exactMaxTimestamp
+  let [{ position }, { sizeInBytes }] = [first, first.batch]
+  if (isEmpty || typeof exactMaxTimestamp === 'bigint') {
+    // A batch keeps its timestamp when compaction empties it, and the segment rounds timestamps above 2^53.
+    yield* walk(segment, isEmpty ? 0 : position, (batch, at) => {
+      if (isEmptyBatch(batch) || batch.exactMaxTimestamp <= exactMaxTimestamp) return false
       exactMaxTimestamp = batch.exactMaxTimestamp
       sizeInBytes = batch.sizeInBytes
       position = at
-      return false
+      return exactMaxTimestamp === segment.maxTimestamp.timestamp
     })
   }
   const latest = { position, batch: { sizeInBytes } }

@@ -352,18 +352,20 @@ export class LogReader {
 
   async maxTimestamp(): Promise<FoundRecord | undefined> {
     if (this.#lacksTimestamps) await this.#loadTimestamps()
-    const { all } = this.#log.segments
     const mark = takeMark()
-    const largest = all.reduce((max, segment) => Math.max(max, segment.maxTimestamp.timestamp), -1)
-    if (largest < 0) return undefined
-    const candidates = all.filter((segment) => segment.maxTimestamp.timestamp === largest)
+    const candidates = this.#log.segments.all.map((segment) => ({ segment, ...segment.maxTimestamp }))
+    const searched: Segment[] = []
     let latest: FoundRecord | undefined
-    for (const segment of Number.isSafeInteger(largest) ? candidates.slice(0, 1) : candidates) {
-      const { offset } = segment.maxTimestamp
+    // The timestamp of a segment may be that of an empty batch, and is then above those of its records.
+    for (const { segment, timestamp, offset } of candidates.sort((one, other) => other.timestamp - one.timestamp)) {
+      if (timestamp < Number(latest?.timestamp ?? 0)) break
+      if (timestamp === latest?.timestamp && segment.baseOffset > latest.offset) break
       const found = await this.#search(segment, (isAlone) => findMaxTimestamp(this.#log, segment, isAlone))
       this.#ensureIntact(offset)
-      if (found !== undefined && found.timestamp > (latest?.timestamp ?? -1)) latest = found
+      searched.push(segment)
+      if (found === undefined || found.timestamp < (latest?.timestamp ?? 0)) continue
+      if (latest === undefined || found.timestamp > latest.timestamp || found.offset < latest.offset) latest = found
     }
-    return candidates.some((segment) => segment.hasChangedSince(mark)) ? this.maxTimestamp() : latest
+    return searched.some((segment) => segment.hasChangedSince(mark)) ? this.maxTimestamp() : latest
   }
 }

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { ErrorCode } from '../../../../protocol/errors.ts'
-import { BatchField } from '../../../../protocol/records/batch.ts'
-import { buildBatch } from '../../../../protocol/records/build.ts'
+import { BatchField, BatchView } from '../../../../protocol/records/batch.ts'
+import { buildBatch, emptyBatchLike } from '../../../../protocol/records/build.ts'
 import { DiskError } from '../../../../src/base/disk.ts'
 import { MemoryFile } from '../../../../src/testing/memory-disk.ts'
 import { batch, batchOf, cutAtOnce, flipBit, holesOf, LogWorld, NOW_MS, threeSegments } from '../../world.ts'
@@ -38,6 +38,30 @@ t.test('the largest timestamp is found after a restart, also if a time index has
     await w.log.close()
     w.disk.failReads(w.log.segments[2]!.timeIndex.path, bad)
     t.match(await w.open({ clean: true }).maxTimestamp(), { offset: 8, timestamp: NOW_MS + 8 })
+  }
+})
+
+t.test('the largest timestamp is that of a record, not of a batch that compaction has emptied', async (t) => {
+  // A negative number is an empty batch with that time.
+  const cases: [segments: number[][], offset: number | undefined][] = [
+    [[[-5, -5, 5, 5], [5]], 2],
+    [[[1, 3, -9, 2], [2]], 1],
+    [[[1, -9], [4, -8], [3]], 2],
+    [[[4], [-9, 4], [4]], 0],
+    [[[-9], [-8], [1]], 2],
+    [[[-9], [-8]], undefined],
+  ]
+  for (const [segments, offset] of cases) {
+    const { log } = new LogWorld()
+    for (const times of segments) {
+      for (const time of times) {
+        const bytes = batch({ baseOffset: log.logEndOffset, leaderEpoch: 0, timestamp: Math.abs(time) })
+        log.appendAsFollower(time < 0 ? emptyBatchLike(BatchView.at(bytes)) : bytes, { leaderEpoch: 0 })
+      }
+      log.write()
+      log.roll()
+    }
+    t.equal((await log.maxTimestamp())?.offset, offset, JSON.stringify(segments))
   }
 })
 
