@@ -2,6 +2,7 @@ import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { batches } from '../../protocol/records/batch.ts'
+import { filler } from '../../src/log/state/damage/copies.ts'
 import { batchOf } from '../api/harness.ts'
 import { numbered, TIERED, tiered } from './harness.ts'
 
@@ -31,6 +32,18 @@ t.test('records that have left the disk are read from any offset, and found by t
     kafka_server_brokertopicmetrics_remotecopylagsegments: 0,
     kafka_server_brokertopicmetrics_remotelogsizebytes: 3 * topic.bucket.objects.get(topic.keys()[0]!)!.length,
   })
+})
+
+t.test('a consumer gets no two empty batches in a row from the store', async (t) => {
+  const topic = await tiered(t, { topic: { 'internal.segment.bytes': '400' } })
+  await topic.write(['first'])
+  const leaderEpoch = topic.log.latestEpoch
+  for (const offset of [1, 2, 3])
+    topic.log.appendAsFollower(filler(offset, offset + 1, leaderEpoch).bytes, { leaderEpoch })
+  await topic.fill()
+  t.ok(topic.log.localLogStartOffset > 4)
+  const { records } = await topic.poll(0)
+  t.same([...batches(records!)].map(({ baseOffset }) => baseOffset).slice(0, 3), [0, 3, 4])
 })
 
 t.test('ListOffsets names the last uploaded offset also after its record is deleted', async (t) => {

@@ -236,6 +236,14 @@ function sliceOf(fetched: Fetched, options: ReadOptions): FetchSlice {
   records.forEach(lend)
   release(fetched.bytes)
   const leftOutBytes = isTooLarge ? maxBytes : 0
-  const slice = { records, bytes, leftOutBytes, firstBatchIncomplete: isTooLarge, segmentBaseOffset: -1, position: -1 }
+  const slice: FetchSlice = {
+    records,
+    bytes,
+    leftOutBytes,
+    firstBatchIncomplete: isTooLarge,
+    segmentBaseOffset: -1,
+    position: -1,
+  }
+  if (!isTooLarge && fetched.batches.some(({ recordCount }) => recordCount === 0)) slice.mayHaveEmptyBatches = true
   return isolated ? { ...slice, abortedTransactions: fetched.aborted } : slice
 }
