@@ -26,7 +26,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
       },
       {
         file: 'src/log/operations/read/log-reader.ts',
-        find: 'candidates.some((segment) => segment.hasChangedSince(mark))',
+        find: 'searched.some((segment) => segment.hasChangedSince(mark))',
         replace: 'false',
       },
     ],
