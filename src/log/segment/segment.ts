@@ -545,15 +545,19 @@ export class Segment {
    * position to the end of the file.
    */
   readEndOffset(): number {
-    if (this.writtenBytes === 0) return this.baseOffset
-    let end = this.baseOffset
+    return this.readLast((batch) => batch.nextOffset) ?? this.baseOffset
+  }
+
+  readLast(fieldOf: (batch: BatchView) => number): number | undefined {
+    if (this.writtenBytes === 0) return undefined
+    let field: number | undefined
     this.readSync(
       this.find(this.offsetIndex.last().position, (batch) => {
-        end = batch.nextOffset
+        field = fieldOf(batch)
         return false
       }),
     )
-    return end
+    return field
   }
 
   /** Returns the offset after the last batch of a closed segment. */

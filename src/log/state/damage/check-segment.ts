@@ -30,7 +30,7 @@ export function* checkSegment(log: LogParts, segment: Segment, options: CheckOpt
   const next = log.segments.next(segment)
   const endOffset = next?.baseOffset ?? options.endOffset
   const afterSegment = unless(isUnreadable, undefined, () => next?.firstBatch())
-  const epochs = new EpochOrder(log.epochs.epochAt(baseOffset - 1), afterSegment, epochAt)
+  const epochs = new EpochOrder(epochBefore(log, segment), afterSegment, epochAt)
   // Disowned batches are valid. If the scan cleared them, a repair would copy them into the new file.
   const wereDisowned = segment.damage.disowned
   const stillDisowned: Stretch[] = []
@@ -64,6 +64,17 @@ export function* checkSegment(log: LogParts, segment: Segment, options: CheckOpt
   const isDisownedMeanwhile = wereDisowned.length === 0 && segment.damage.disowned.length > 0
   if (!isDisownedMeanwhile) segment.damage.set(isWhole ? stretches : [...stretches, last])
   return scan
+}
+
+/** Two batches that agree across the start of a segment count more than the list, which has no checksum either. */
+function epochBefore({ segments, epochs }: LogParts, segment: Segment): number | undefined {
+  const listed = epochs.epochAt(segment.baseOffset - 1)
+  return unless(isUnreadable, listed, () => {
+    const first = segment.firstBatch()?.partitionLeaderEpoch ?? NO_LEADER_EPOCH
+    if (listed === undefined || first === listed || first === NO_LEADER_EPOCH) return listed
+    const last = segments.holding(segment.baseOffset - 1)?.readLast((batch) => batch.partitionLeaderEpoch)
+    return last === first ? first : listed
+  })
 }
 
 /**

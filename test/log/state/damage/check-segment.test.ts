@@ -42,6 +42,31 @@ t.test('a scan corrects a leader epoch to the neighbour that a flipped bit expla
   }
 })
 
+t.test('the first batch of a segment keeps the epoch of the batch before it, whatever the list says', async (t) => {
+  for (const [stored, listed, expected] of [
+    [0, 1, 0],
+    [1, 0, 0],
+    [2, 0, 0],
+  ] as const) {
+    const w = new LogWorld()
+    w.append(batchOf(100))
+    w.log.roll()
+    for (const leaderEpoch of [0, 3]) w.append(batchOf(100), { leaderEpoch })
+    const segment = w.log.segments[1]!
+    const at = BatchField.PARTITION_LEADER_EPOCH + 3
+    w.disk.open(segment.path).write(at, [Buffer.of(stored)])
+    w.log.epochs.clear()
+    w.log.epochs.assign(listed, 0)
+    w.log.epochs.assign(3, 2)
+    await w.log.repair.examine(segment)
+    t.same(
+      [w.disk.peek(segment.path)[at], w.log.epochs.epochAt(1)],
+      [expected, expected],
+      `${stored}, listed ${listed}`,
+    )
+  }
+})
+
 t.test('a scan that a truncation overtakes lists no damage in the new records', async (t) => {
   const w = await threeSegments()
   const segment = w.log.segments[2]!
