@@ -60,6 +60,7 @@ export class Damage {
   readonly #lostAborts = new Set<SimNode>()
   readonly #lostChecksums = new Set<SimNode>()
   readonly #unlinked = new Map<string, { node: SimNode; bootCount: number }>()
+  #tornRolls: { node: SimNode; log: ReferenceLog; mark: string; end: number }[] = []
   /** By node and compacted log. */
   readonly #falseWitnesses = new Map<string, 'list' | 'index'>()
 
@@ -85,6 +86,7 @@ export class Damage {
       changed(node.disk, (disk) => disk.crash(kind)),
     )
     const note = noteOf(node.disk)
+    this.#noteBehindTornRolls()
     this.#world.network.loseHost(node.host)
     node.kill(isAllowed ? kind : 'written')
     if (noteOf(node.disk) !== note) this.#lostNotes.set(node, node.bootCount)
@@ -250,6 +252,7 @@ export class Damage {
     this.#noteLostTail(node, after)
     this.#noteTornRoll(node, path, after)
     change(node.disk)
+    this.#noteBehindTornRolls()
     // Newer batches would push these out of memory in a busy cluster.
     node.components?.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
     world.trace.note('nemesis', `${kind}: ${node.host}:${path}${where}`)
@@ -275,8 +278,16 @@ export class Damage {
       return
     const endOf = (disk: MemoryDisk) => [...intactBatches(disk.peek(path))].at(-1)?.nextOffset ?? 0
     const end = endOf(node.disk)
-    const behind = log.records.filter(({ offset }) => offset >= end)
-    if (endOf(after) < end) this.#undecidable.add(behind, 'damage looks like a torn roll')
+    if (endOf(after) < end) this.#tornRolls.push({ node, log, mark, end })
+  }
+
+  /** A running node commits more records behind such a segment. Only a later fault can leave it their only copy. */
+  #noteBehindTornRolls(): void {
+    this.#tornRolls = this.#tornRolls.filter(({ node, mark }) => node.disk.exists(mark))
+    for (const { log, end } of this.#tornRolls) {
+      const behind = log.records.filter(({ offset }) => offset >= end)
+      this.#undecidable.add(behind, 'damage looks like a torn roll')
+    }
   }
 
   /** A voter that loses the end of its log, and also its note of that end, looks like one that never got the records. */
