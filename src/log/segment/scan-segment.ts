@@ -56,6 +56,7 @@ interface BatchSink {
   /** Returns whether a header that a search finds behind damage may be that of a batch. */
   fits(header: BatchView): boolean
   add(batch: BatchView, position: number): void
+  addBroken?(header: BatchView, position: number): void
 }
 
 /** Passes on each batch with the right checksum in the bytes [from, to), also behind damage. */
@@ -80,6 +81,8 @@ class OffsetOrder implements BatchSink {
   #endOffset: number
   #hasGaps = false
   #pending: LocatedBatch | undefined
+  /** Where the last damaged batch ends, if the fields of its header confirm each other. */
+  #brokenEnd: { position: number; offset: number } | undefined
 
   constructor(bounds: ScanBounds, visit: BatchVisitor) {
     this.#bounds = bounds
@@ -108,6 +111,11 @@ class OffsetOrder implements BatchSink {
     }
     this.#confirm(batch, position)
     this.#keep({ batch, position })
+  }
+
+  addBroken({ baseOffset, nextOffset, recordCount, sizeInBytes }: BatchView, position: number): void {
+    if (baseOffset === (this.#pending?.batch.nextOffset ?? this.#endOffset) && baseOffset + recordCount === nextOffset)
+      this.#brokenEnd = { position: position + sizeInBytes, offset: nextOffset }
   }
 
   /** The pending batch outlasts the read that has brought it. */
@@ -139,8 +147,10 @@ class OffsetOrder implements BatchSink {
 
   finish(): Scan {
     const last = this.#pending
-    const isOnlyGap = last?.position === this.#endPosition && last.batch.baseOffset > this.#endOffset && !this.#hasGaps
-    if (!isOnlyGap || (this.#bounds.acceptsLastGap?.(this.#endOffset, last.batch) ?? true))
+    const ends = [{ position: this.#endPosition, offset: this.#endOffset }, this.#brokenEnd]
+    const expected = ends.find((end) => end?.position === last?.position)?.offset ?? Number.POSITIVE_INFINITY
+    const isOnlyGap = last !== undefined && last.batch.baseOffset > expected && !this.#hasGaps
+    if (!isOnlyGap || (this.#bounds.acceptsLastGap?.(expected, last.batch) ?? true))
       this.#confirm(undefined, this.#bounds.sizeBytes)
     this.#keep(undefined)
     return { stretches: this.#stretches, endPosition: this.#endPosition, endOffset: this.#endOffset }
@@ -151,6 +161,7 @@ class OffsetOrder implements BatchSink {
 function* findValidBatch(broken: number, size: number, order: BatchSink): Reading<number> {
   const header = headerAt(yield { position: broken, length: Math.min(BATCH_OVERHEAD, size - broken) }, 0)
   const claimedEnd = header !== undefined && order.fits(header) ? broken + header.sizeInBytes : broken
+  if (claimedEnd > broken) order.addBroken?.(header!, broken)
   let falseHeaders = 0
   for (let at = broken; falseHeaders < MAX_FALSE_HEADERS; falseHeaders++) {
     at = yield* findHeader(at + 1, size, order)

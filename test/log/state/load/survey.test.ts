@@ -321,3 +321,20 @@ t.test('without a list of gaps, the high watermark still exposes a raised base o
   t.match(w.reopenUnclean({ lastWriter: 'us', highWatermark: 7 }), { logEndOffset: 6 })
   t.match(w.environment.setAside.list(), [{ start: 6, end: 7, reason: 'damaged' }])
 })
+
+t.test('the header of a damaged batch exposes a raised base offset of the last batch behind it', async (t) => {
+  const cases: [name: string, flips: number[], end: number][] = [
+    ['records, and the last base offset', [190, 204], 5],
+    ['records only', [190], 7],
+    ['the last offset delta', [126], 7],
+    ['the count of records', [160], 7],
+    ['records and their base offset', [107, 190], 7],
+  ]
+  for (const [name, flips, logEndOffset] of cases) {
+    const w = new LogWorld({ 'internal.segment.bytes': 400 })
+    for (let i = 0; i < 7; i++) w.append(batchOf(100))
+    await w.log.flush()
+    for (const at of flips) flipBit(w.disk, fileOf(4), at)
+    t.match(w.reopenUnclean({ lastWriter: 'us' }), { logEndOffset }, name)
+  }
+})
