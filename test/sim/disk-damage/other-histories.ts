@@ -65,11 +65,11 @@ export async function restoreTwoNodes(scene: RestoreScene): Promise<void> {
     for (const node of some) node.boot()
     await waitUntil(world, 'the nodes are in sync', () => inSync(some), some)
   }
-  // Partitions would wait for a node that has died in their ISR.
+  // Partitions would wait for a node that has died in their ISR, or that is an eligible leader.
   third.kill('written')
   const hasLeft = ({ components }: SimNode): boolean =>
     [...(components?.loader.image.topics.byName.values() ?? [])].every(({ partitions }) =>
-      [...partitions.values()].every(({ isr }) => !isr.includes(third.id)),
+      [...partitions.values()].every(({ isr, elr }) => !isr.includes(third.id) && elr.length === 0),
     )
   await waitUntil(world, `${third.host} has left the ISRs`, () => restored.every(hasLeft), restored)
   killAll()
