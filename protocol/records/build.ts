@@ -201,13 +201,13 @@ function writeBytes(to: Buffer, bytes: Buffer | null, start: number): number {
  * Returns an empty v2 batch that preserves offsets and producer state when compaction has removed all records of
  * `batch`.
  */
-export function emptyBatchLike(batch: BatchView): Buffer {
+export function emptyBatchLike(batch: BatchView, maxTimestamp: number = batch.maxTimestamp): Buffer {
   return buildBatch({
     baseOffset: batch.baseOffset,
     lastOffsetDelta: batch.lastOffsetDelta,
     leaderEpoch: batch.partitionLeaderEpoch,
     timestampType: batch.timestampType,
-    maxTimestamp: batch.maxTimestamp,
+    maxTimestamp,
     producerId: batch.producerId,
     producerEpoch: batch.producerEpoch,
     baseSequence: batch.baseSequence,

@@ -1,5 +1,5 @@
 import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
-import type { BatchView } from '../../../../protocol/records/batch.ts'
+import { type BatchView, NO_TIMESTAMP } from '../../../../protocol/records/batch.ts'
 import { emptyBatchLike } from '../../../../protocol/records/build.ts'
 import { filterRecords } from '../../../../protocol/records/filter.ts'
 import type { RecordView } from '../../../../protocol/records/record-view.ts'
@@ -52,10 +52,9 @@ export interface FilterOptions {
  */
 export function* filterBatch(batch: BatchView, options: FilterOptions, spareBytes: number): Steps<Buffer | undefined> {
   const canDiscard = options.transactions.canDiscard(batch)
-  const mustStay = isStateOfProducer(batch, options.producers) || batch.nextOffset === options.end
   const isDue = options.mayPurge && batch.hasDeleteHorizon && batch.deleteHorizonMs <= options.nowMs
   if (canDiscard && isDue && batch.isControl && batch.recordCount > 0) options.onPurged(batch.nextOffset)
-  if (canDiscard && (isDue || !batch.isControl)) return mustStay ? emptyBatchLike(batch) : undefined
+  if (canDiscard && (isDue || !batch.isControl)) return emptied(batch, options)
   const stays = (record: RecordView): boolean => isNeeded(record, batch, options, isDue)
   const verdicts: boolean[] = []
   let kept = 0
@@ -72,7 +71,7 @@ export function* filterBatch(batch: BatchView, options: FilterOptions, spareByte
     keepsTombstone ||= !record.hasValue
   }
   if (isDue || !isSuperseded(batch, options)) yield* walkRecords(batch, count)
-  if (kept === 0) return mustStay && batch.magic === 2 ? emptyBatchLike(batch) : undefined
+  if (kept === 0) return batch.magic === 2 ? emptied(batch, options) : undefined
   const needsHorizon = !batch.hasDeleteHorizon && (canDiscard || keepsTombstone)
   const deleteHorizonMs = needsHorizon ? horizonOf(options) : undefined
   if (batch.magic === 2 && kept === batch.recordCount && deleteHorizonMs === undefined) return batch.bytes
@@ -132,15 +131,16 @@ function horizonOf({ nowMs, deleteRetentionMs }: FilterOptions): number | undefi
 }
 
 /**
- * Returns whether compaction must keep this batch so that the producer's state can be rebuilt after a restart. The data
+ * Returns what must stay of a batch without records, for the end of the range or the state of its producer. The data
  * batches that the producer may still retry are kept, so that a replica that copies the log knows them too. If the
  * producer has no data batches, a transaction marker with the producer's current epoch is kept instead.
  */
-function isStateOfProducer(batch: BatchView, producers: ReadonlyMap<number, ProducerEntry>): boolean {
+function emptied(batch: BatchView, { producers, end }: FilterOptions): Buffer | undefined {
   const producer = batch.hasProducerId ? producers.get(batch.producerId) : undefined
-  if (producer === undefined) return false
+  const isOnlyState = producer?.batches.length === 0 && batch.isControl && batch.producerEpoch === producer.epoch
+  if (batch.nextOffset === end || batch.lastOffset === producer?.lastOffset || isOnlyState) return emptyBatchLike(batch)
   // The transaction of a batch that is compacted has ended, so its producer has got all answers.
-  const kept = batch.isTransactional ? producer.batches.slice(-1) : producer.batches
-  if (kept.length > 0) return kept.some(({ lastOffset }) => lastOffset === batch.lastOffset)
-  return batch.isControl && batch.producerEpoch === producer.epoch
+  const mayBeRetried = !batch.isTransactional && producer?.batches.some((one) => one.lastOffset === batch.lastOffset)
+  // Apache Kafka removes such a batch, so its time must count neither for retention nor for a search.
+  return mayBeRetried ? emptyBatchLike(batch, NO_TIMESTAMP) : undefined
 }

@@ -127,6 +127,22 @@ t.test(
   },
 )
 
+t.test('an emptied batch that Apache Kafka would remove has no timestamp, which could delay retention', async (t) => {
+  const w = new LogWorld(COMPACT)
+  const nowMs = w.time.wallMs()
+  for (const [baseSequence, timestamp] of [nowMs + 60_000, nowMs, nowMs].entries()) {
+    const records = [{ key: Buffer.from('a'), value: Buffer.from('1'), timestamp }]
+    w.append(buildBatch({ producerId: 7, producerEpoch: 0, baseSequence, records }))
+  }
+  put(w, 'a=2')
+  await compact(w)
+  t.same(
+    stored(w).map(({ maxTimestamp }) => maxTimestamp),
+    [-1, -1, nowMs, nowMs],
+  )
+  t.equal(w.log.segments[0]!.largestTimestampMs, nowMs)
+})
+
 t.test(
   'compaction keeps the batches that an active producer may retry, even if it removes all their records',
   async (t) => {
