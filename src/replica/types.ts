@@ -256,3 +256,6 @@ export interface WantedDirectory {
   partition: number
   dir: string
 }
+
+/** In place of the high watermark, this tells a repair that the records come from a half-copied log (ADR 45). */
+export const HALF_COPIED = -2

@@ -143,9 +143,9 @@ export class PeerCopies implements CopySource {
     return undefined
   }
 
-  async #ask(brokerId: number, offset: number, end: number): Promise<{ piece: Piece | undefined; resumesAt: number }> {
-    const { batches, resumesAt } = (await this.#copyOn(brokerId, offset)) ?? { batches: [], resumesAt: -1 }
-    return { piece: pieceOf(this.#partition.log, batches, offset, end), resumesAt }
+  async #ask(brokerId: number, offset: number, end: number): Promise<PeerCopy & { piece: Piece | undefined }> {
+    const copy = (await this.#copyOn(brokerId, offset)) ?? { batches: [], resumesAt: -1 }
+    return { ...copy, piece: pieceOf(this.#partition.log, copy.batches, offset, end) }
   }
 
   /** A replica outside the ISR may have led in an epoch whose records were never committed. */
@@ -182,7 +182,7 @@ export class PeerCopies implements CopySource {
     const lacked = this.#lacking.get(brokerId) ?? -1
     for (const offset of log.logStartOffset <= lacked && lacked < end ? [lacked, end - 1] : [end - 1]) {
       const copy = await this.#copyOn(brokerId, offset)
-      if (copy === undefined) return false
+      if (copy === undefined || copy.isHalfCopied) return false
       if (copy.resumesAt > offset) this.#lacking.set(brokerId, offset)
       const [batch] = copy.batches
       const from = offset === lacked ? offset : Math.min(offset, batch?.baseOffset ?? offset)
@@ -194,8 +194,8 @@ export class PeerCopies implements CopySource {
   #referenceTo(brokerId: number, limit: number): Reference {
     const pieces: { offset: number; next: number; sum: number }[] = []
     const read = async (offset: number, end: number): Promise<Piece> => {
-      const { piece } = await this.#ask(brokerId, offset, end)
-      if (piece !== undefined) return piece
+      const { piece, isHalfCopied } = await this.#ask(brokerId, offset, end)
+      if (piece !== undefined && !isHalfCopied) return piece
       if (this.silent.has(brokerId))
         throw new ProtocolError(ErrorCode.REPLICA_NOT_AVAILABLE, `broker ${brokerId} has stopped answering`)
       this.#lacking.set(brokerId, offset)

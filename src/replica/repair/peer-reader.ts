@@ -12,6 +12,7 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import { fetchVersion, REPLICA_STATE_SINCE } from '../follow/inter-broker-versions.ts'
 import { type Partition, topicIdPartitionKey } from '../partition.ts'
 import type { LeaderLink, PartitionAnswer, ReplicationPorts } from '../ports.ts'
+import { HALF_COPIED } from '../types.ts'
 import { type Answers, PeerQuestions, type Question } from './peer-questions.ts'
 
 /** What another replica has from an offset on. */
@@ -22,6 +23,7 @@ export interface PeerCopy {
   readonly resumesAt: number
   /** True if the offset lies outside the replica's log, and not in damage. */
   readonly isOutside?: boolean
+  readonly isHalfCopied?: boolean
 }
 
 export interface PeerReaderOptions {
@@ -70,7 +72,8 @@ export class PeerReader {
     if (isOutside || answer?.errorCode === ErrorCode.CORRUPT_MESSAGE)
       return { batches: [], resumesAt: answer.logStartOffset, isOutside }
     if (answer?.errorCode !== ErrorCode.NONE) return undefined
-    return { batches: answer.records ? validPrefix(answer.records, offset) : [], resumesAt: -1 }
+    const valid = answer.records ? validPrefix(answer.records, offset) : []
+    return { batches: valid, resumesAt: -1, ...(answer.highWatermark === HALF_COPIED && { isHalfCopied: true }) }
   }
 
   /** Returns an error code if the broker refuses, and undefined if it does not answer. */

@@ -11,7 +11,7 @@ import type { EpochEnd } from '../../log/state/side-files/leader-epochs.ts'
 import { errorCodeOf } from '../error-code.ts'
 import type { Partition, ReadOffsets } from '../partition.ts'
 import type { ReplicaManager } from '../replica-manager.ts'
-import type { FetchPartition, FetchPartitionResult, FetchRequest } from '../types.ts'
+import { type FetchPartition, type FetchPartitionResult, type FetchRequest, HALF_COPIED } from '../types.ts'
 import { readPastEmpty } from './empty-batches.ts'
 import { downConvertResult } from './fetch-convert.ts'
 import { type Allowance, MIN_OLD_FETCH_BYTES, RATION_BYTES } from './fetch-memory.ts'
@@ -381,6 +381,7 @@ class ReadPass {
       const blank = slice.firstBatchIncomplete && this.#request.apiVersion >= SINCE.wholeBatch
       if (blank) giveBack(slice.records)
       result.records = blank ? [] : slice.records
+      if (this.#request.isRepair && partition.log.damage.isHalfCopied) result.highWatermark = HALF_COPIED
       if (committed) result.abortedTransactions = blank ? null : (slice.abortedTransactions ?? [])
       return result
     }
@@ -493,7 +494,8 @@ class ReadPass {
    * @param committed an offset that a compaction or a log start has reached
    */
   #demandCopy(partition: Partition, asked: FetchPartition, committed: Offset): FetchPartitionResult {
-    if ((partition.log.repair.holeOffset ?? asked.fetchOffset) < asked.fetchOffset)
+    const { damage, repair } = partition.log
+    if (damage.isHalfCopied || (repair.holeOffset ?? asked.fetchOffset) < asked.fetchOffset)
       return this.#refuse(asked, ErrorCode.CORRUPT_MESSAGE)
     if (!hasExaminedCopy(partition, this.#request.replicaId, asked))
       return this.#refuse(asked, ErrorCode.NOT_LEADER_OR_FOLLOWER)

@@ -32,7 +32,9 @@ export function mayMissDeletions(
   replicaId: number,
   { fetchOffset }: FetchPartition,
 ): boolean {
-  if (fetchOffset >= log.purge.to || leaderState?.remote(replicaId)?.copyBeganAt === log.purge) return false
+  if (fetchOffset >= log.purge.to) return false
+  // A half-copied log may itself have a value and lack its tombstone (ADR 45).
+  if (leaderState?.remote(replicaId)?.copyBeganAt === log.purge && !log.damage.isHalfCopied) return false
   return isCompacted(log.config) || log.compactedTo !== undefined
 }
 

@@ -219,7 +219,6 @@ export class Repair {
     // A copy may be less compacted. Its keys must be collected again, or a tombstone would go and leave its value.
     log.compactedTo &&= log.logStartOffset
     this.#parts.onUncompacted()
-    if (reference) log.purged(log.logEndOffset)
     const end = log.segments.active.baseOffset
     await flusher.flush(end)
     log.ensureOnline()

@@ -90,6 +90,8 @@ export class SegmentRepair {
     }
     return log.guard(() => {
       if (isCopyInParts) log.damage.noteHalfCopied()
+      // The copy may lack the tombstones of records that a follower has just read from the old segments (ADR 14).
+      if (this.#source.reference) log.purged(end)
       this.#parts.truncator.replace(this.#job, [this.#old], this.#target)
       if (this.#hasReferenceGaps) this.#setAsideOld(end)
       if (isWhole) this.#completeProducers(producers)
