@@ -19,17 +19,18 @@ const READ_BYTES = 1024 * 1024
 
 /**
  * Returns whether the other replicas have only tombstones and markers in the damaged ranges of a log, and the log has no
- * record that needs one of them. No reader can tell such gaps from compaction.
+ * record that needs one of them. No reader can tell such gaps from compaction. The replicas `behind` end before the last
+ * gap, and have values in nearly every gap, so their values prove no loss.
  */
-export async function lacksOnlyExpired(peers: PeerReader, partition: Partition): Promise<boolean> {
+export async function lacksOnlyExpired(peers: PeerReader, partition: Partition, behind: number[]): Promise<boolean> {
   const { log } = partition
   const { ranges } = log.damage
   const tombstones: Tombstones = { offsets: new Map(), keyBytes: 0 }
   const ended = ranges.map(() => new Set<number>())
   for (const [at, range] of ranges.entries())
-    for await (const batch of batchesElsewhere(peers, partition, range)) {
+    for await (const [brokerId, batch] of batchesElsewhere(peers, partition, range)) {
       if (batch?.isControl) ended[at]!.add(batch.producerId)
-      else if (batch === undefined || !addTombstones(tombstones, batch)) return false
+      else if (batch === undefined || !addTombstones(tombstones, batch, behind.includes(brokerId))) return false
     }
   const open = new Set<number>()
   for (const [at, { start }] of ranges.entries()) {
@@ -40,10 +41,11 @@ export async function lacksOnlyExpired(peers: PeerReader, partition: Partition):
   return log.damage.ranges.every((range) => isAmong(range, ranges))
 }
 
-/** Returns false if the batch has a value, or there are too many keys. */
-function addTombstones(tombstones: Tombstones, batch: BatchView): boolean {
+/** Returns false if the batch has a value that counts, or there are too many keys. */
+function addTombstones(tombstones: Tombstones, batch: BatchView, skipsValues: boolean): boolean {
   if (batch.magic < 2) return false
   for (const { key, value, offset } of readRecords(batch)) {
+    if (skipsValues && value !== null) continue
     if (key === null || value !== null) return false
     tombstones.keyBytes += key.length
     const name = key.toString('latin1')
@@ -61,17 +63,17 @@ function needsTombstone({ offsets }: Tombstones, open: Set<number>, batch: Batch
   return batch.magic < 2 || (!batch.isControl && readRecords(batch).some(isDeleted))
 }
 
-/** Yields undefined for a live replica that does not answer. */
+/** Yields no batch for a live replica that does not answer. */
 async function* batchesElsewhere(
   peers: PeerReader,
   partition: Partition,
   { start, end }: Offsets,
-): AsyncGenerator<BatchView | undefined, void, undefined> {
+): AsyncGenerator<[brokerId: number, batch?: BatchView], void, undefined> {
   for (const brokerId of peers.of(partition))
     for (let offset = start; offset < end;) {
       const copy = await peers.read(brokerId, partition, offset)
-      if (copy === undefined) return yield undefined
-      yield* copy.batches.filter(({ baseOffset }) => baseOffset < end)
+      if (copy === undefined) return yield [brokerId]
+      for (const batch of copy.batches) if (batch.baseOffset < end) yield [brokerId, batch]
       offset = copy.batches.at(-1)?.nextOffset ?? (copy.resumesAt > offset ? copy.resumesAt : end)
     }
 }

@@ -284,7 +284,9 @@ export class Repairs {
     const peers = this.#options.peers!
     if (await followRetention(peers, partition)) return
     const isInDoubt = !log.damage.isHalfCopied && log.damage.ranges.every(({ mayBeCompacted }) => mayBeCompacted)
-    if (isInDoubt && (await lacksOnlyExpired(peers, partition)) && !log.isClosed) return this.#acceptGaps(log, true)
+    const behind = copies.answered.filter((id) => !job.lacking.has(id))
+    if (isInDoubt && (await lacksOnlyExpired(peers, partition, behind)) && !log.isClosed)
+      return this.#acceptGaps(log, behind.length === 0)
     if (log.isClosed) return
     const others = peers.othersOf(partition)
     log.damage.noteUnanswered([...copies.passedOver, ...replicas.filter((id) => !others.includes(id))])

@@ -32,7 +32,8 @@ t.test('a gap passes for compaction only if no record of the log needs what anot
     const { partition, peers } = await replicasOf([own], [])
     peers.read = async () => elsewhere && { batches: [elsewhere], resumesAt: -1 }
     Object.defineProperty(partition.log.damage, 'ranges', { value: [{ start: 1, end: 2 }] })
-    t.equal(await lacksOnlyExpired(peers, partition), passes, what)
+    t.equal(await lacksOnlyExpired(peers, partition, []), passes, what)
+    t.equal(await lacksOnlyExpired(peers, partition, [2]), passes || what === 'a value', `${what}, far behind`)
   }
 })
 
@@ -40,5 +41,5 @@ t.test('a marker of an ended transaction is not needed, whatever gaps the logs h
   const own = [record(0, 'a', Buffer.of(1), true), abort(1), record(6, 'b', Buffer.of(1))]
   const { partition, peers } = await replicasOf(own, [abort(3)])
   Object.defineProperty(partition.log.damage, 'ranges', { value: [{ start: 3, end: 6 }] })
-  t.ok(await lacksOnlyExpired(peers, partition))
+  t.ok(await lacksOnlyExpired(peers, partition, []))
 })
