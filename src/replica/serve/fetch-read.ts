@@ -465,7 +465,9 @@ class ReadPass {
   }
 
   #mayMissDeletions(partition: Partition, asked: FetchPartition): boolean {
-    return isFollower(this.#request) && mayMissDeletions(partition, this.#request.replicaId, asked)
+    if (isFollower(this.#request)) return mayMissDeletions(partition, this.#request.replicaId, asked)
+    // A half-copied log may have a value and lack its tombstone (ADR 45).
+    return partition.log.damage.isHalfCopied && !this.#request.isRepair && asked.fetchOffset < partition.log.purge.to
   }
 
   /**
@@ -484,9 +486,10 @@ class ReadPass {
     // began before that check became necessary, it may have returned file ranges instead. In that case, send nothing
     // and let the follower fetch again.
     if (records.some(isFileRange)) return empty
-    return missesDeletions(asked, buffersOf(records))
-      ? this.#demandCopy(partition, asked, asked.fetchOffset)
-      : undefined
+    if (!missesDeletions(asked, buffersOf(records))) return undefined
+    // Clients retry this error, whereas CORRUPT_MESSAGE would end them in the middle of a repair that succeeds.
+    if (!isFollower(this.#request)) return this.#refuse(asked, ErrorCode.KAFKA_STORAGE_ERROR)
+    return this.#demandCopy(partition, asked, asked.fetchOffset)
   }
 
   /**

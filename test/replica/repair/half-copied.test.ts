@@ -1,8 +1,10 @@
 import t from 'tap'
+import { ErrorCode } from '../../../protocol/errors.ts'
 import { batches } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import { buffersOf } from '../../../src/base/chunks.ts'
 import { RESOURCE } from '../../../src/metadata/image.ts'
 import { type Cluster, clusterWithTopic } from '../cluster.ts'
 
@@ -93,6 +95,22 @@ t.test('a follower copies no gap from a log that is half replaced', async (t) =>
   resume()
   await c.run(20_000)
   t.same([stateOn(c, 1), stateOn(c, 3)], [LIVE_KEYS, LIVE_KEYS])
+})
+
+t.test('a consumer passes no gap of a log that is half replaced, and then gets the tombstone', async (t) => {
+  const { c, resume } = await halfCopied()
+  const offsets: number[] = []
+  const readOn = async () => {
+    for (;;) {
+      const { errorCode, records } = await c.settled(c.read(c.node(1), (offsets.at(-1) ?? -1) + 1))
+      if (errorCode !== ErrorCode.NONE || records.length === 0) return errorCode
+      for (const batch of batches(Buffer.concat(buffersOf(records)))) offsets.push(batch.baseOffset)
+    }
+  }
+  t.same([await readOn(), offsets], [ErrorCode.KAFKA_STORAGE_ERROR, [0, 1, 2]])
+  resume()
+  await c.run(20_000)
+  t.same([await readOn(), offsets], [ErrorCode.NONE, [0, 1, 2, 3, 4, 5, 6]])
 })
 
 t.test('a log that is half replaced is no reference, even below its damage', async (t) => {
