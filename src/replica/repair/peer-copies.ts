@@ -182,11 +182,11 @@ export class PeerCopies implements CopySource {
     const lacked = this.#lacking.get(brokerId) ?? -1
     for (const offset of log.logStartOffset <= lacked && lacked < end ? [lacked, end - 1] : [end - 1]) {
       const copy = await this.#copyOn(brokerId, offset)
-      if (copy === undefined || copy.isHalfCopied) return false
-      if (copy.resumesAt > offset) this.#lacking.set(brokerId, offset)
+      if (copy === undefined) return false
+      if (copy.isHalfCopied || copy.resumesAt > offset) this.#lacking.set(brokerId, offset)
       const [batch] = copy.batches
       const from = offset === lacked ? offset : Math.min(offset, batch?.baseOffset ?? offset)
-      if (batch === undefined || !pieceOf(log, [batch], from, batch.nextOffset)) return false
+      if (copy.isHalfCopied || batch === undefined || !pieceOf(log, [batch], from, batch.nextOffset)) return false
     }
     // After half a copy no gap in doubt can count as compaction, so the copy is first tried without writing.
     if (log.damage.ranges.every(({ mayBeCompacted }) => mayBeCompacted))

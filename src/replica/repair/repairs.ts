@@ -234,14 +234,12 @@ export class Repairs {
     const { log, leader, replicas } = partition
     if (log.isClosed) return
     const { isHalfCopied } = log.damage
-    // A replica that is far behind has records in nearly every gap of compaction, so they prove no loss.
-    if (copies?.passedOver.size && (isHalfCopied || job.lacking.size > 0 || !log.damage.ranges.every(isDoubtful)))
-      return this.#withoutReference(partition, job, copies)
+    if (copies?.passedOver.size) return this.#withoutReference(partition, job, copies)
     const answered = copies?.answered ?? []
     const absent = replicas.length - 1 - answered.length
     // Gaps are usual in a compacted log, which cannot wait for every replica.
     const isUsual = isCompacted(log.config) || log.compactedTo !== undefined
-    const isConfirmed = answered.length > 0 && !copies?.passedOver.size
+    const isConfirmed = answered.length > 0
     if (leader !== NO_LEADER && (absent === 0 || (isUsual && !copies?.silent.size))) this.#acceptGaps(log, isConfirmed)
     const isAcceptable = ({ mayBeCompacted }: DamagedRange) => mayBeCompacted && (isUsual || absent === 0)
     if (!isHalfCopied && log.damage.ranges.every(isAcceptable)) return

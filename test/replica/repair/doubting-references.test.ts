@@ -15,10 +15,12 @@ interface Scenario {
   readonly lost?: number
   /** Broker 3 keeps its list of gaps, and has damage in the segment at this offset. */
   readonly damaged?: number
+  /** Broker 3 loses nothing, but cannot help. */
+  readonly third?: 'away' | 'half copied'
 }
 
 /** Brokers 1 and 3 compact what broker 2 has missed, and then lose their lists of gaps. Returns what both have at the end. */
-async function afterLostLists({ before, after, lost, damaged }: Scenario) {
+async function afterLostLists({ before, after, lost, damaged, third }: Scenario) {
   const c = await clusterWithTopic()
   const configs = { 'cleanup.policy': 'compact', 'delete.retention.ms': '0', 'internal.segment.bytes': '100' }
   for (const [key, value] of Object.entries(configs)) c.setConfig(RESOURCE.TOPIC, 't', key, value)
@@ -47,7 +49,7 @@ async function afterLostLists({ before, after, lost, damaged }: Scenario) {
   c.controllerResponds = false
   for (const id of [1, 3]) await c.node(id).stop()
   const stem = (offset: number | undefined) => `/data/t-0/${String(offset).padStart(20, '0')}`
-  for (const id of damaged === undefined ? [1, 3] : [1]) {
+  for (const id of damaged === undefined && third === undefined ? [1, 3] : [1]) {
     const { disk } = c.node(id)
     disk.remove('/data/t-0/segment-gap-checkpoint')
     for (const path of disk.paths()) if (path.startsWith(stem(lost))) disk.remove(path)
@@ -58,9 +60,13 @@ async function afterLostLists({ before, after, lost, damaged }: Scenario) {
       .disk.open(`${stem(damaged)}.log`)
       .write(30, [Buffer.of(9)])
   c.pause(2)
-  for (const id of [2, 3, 1]) await c.start(id)
+  await c.start(2)
+  if (third === 'away') c.fence(3)
+  else await c.start(3)
+  if (third === 'half copied') c.node(3).partition().log.damage.isHalfCopied = true
+  await c.start(1)
   await c.run(30_000)
-  return [1, 3].map((id) => {
+  return (third ? [1] : [1, 3]).map((id) => {
     const { ranges, isHalfCopied, unchecked } = c.node(id).partition().log.damage
     if (ranges.length > 0) return { isHalfCopied }
     const keys = [...batches(c.bytes(id))].flatMap((batch) => Array.from(readRecords(batch), ({ key }) => String(key)))
@@ -92,4 +98,19 @@ t.test('a log in doubt begins no copy of a replica that has damage elsewhere', a
 t.test('a tombstone that only the replica far behind has keeps the gap from counting as compaction', async (t) => {
   const logs = await afterLostLists({ before: 'vk xK w', after: 'uy yz a', lost: 2 })
   t.match(logs, Array(2).fill({ isHalfCopied: false }))
+})
+
+t.test('that tombstone also counts if no other replica answers', async (t) => {
+  const logs = await afterLostLists({ before: 'vk xK w', after: 'uy yz a', lost: 2, third: 'away' })
+  t.match(logs, [{ isHalfCopied: false }])
+  t.match(
+    await afterLostLists({ before: 'w k x', after: 'ky yz a', third: 'away' }),
+    [{ keys: 'akwxyz' }],
+    'a value does not',
+  )
+})
+
+t.test('the values of a half-copied replica keep a gap from counting as compaction', async (t) => {
+  const logs = await afterLostLists({ before: 'w k x', after: 'uy v yz a', lost: 5, third: 'half copied' })
+  t.match(logs, [{ isHalfCopied: false }])
 })
