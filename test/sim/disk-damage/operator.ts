@@ -1,9 +1,13 @@
+import { ProtocolError } from '../../../protocol/errors.ts'
+import { BatchView } from '../../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import { unless } from '../../../src/base/disk.ts'
 import { LogDirError } from '../../../src/log/dirs/log-dirs.ts'
 import { partitionDirName, type TopicPartition } from '../../../src/log/file-names.ts'
 import type { Log } from '../../../src/log/log.ts'
 import { AcceptedLoss } from '../../../src/log/state/damage/accepted-loss.ts'
 import { isDoubtful } from '../../../src/log/state/damage/log-damage.ts'
+import { hasGaps } from '../../../src/log/state/purge.ts'
 import { resolveConfig } from '../../../src/node/config/config.ts'
 import { acceptStorageLoss } from '../../../src/node/storage/accept-storage-loss.ts'
 import { DamagedMetadataError } from '../../../src/quorum/damage/metadata-damage.ts'
@@ -27,6 +31,15 @@ const isAboutIdentity = (error: Error): boolean =>
 const asksForRecovery = ({ message }: Error): boolean => message.includes('odradek storage recover')
 const isAboutDamage = (error: Error): boolean =>
   error instanceof DamagedMetadataError || error instanceof DamagedFileError || error.message.includes('EIO')
+
+function hasGapsFrom(log: Log, from: number): boolean {
+  const read = () =>
+    hasGaps(
+      log.batches(from).map((bytes) => BatchView.at(bytes)),
+      from,
+    )
+  return unless((error) => error instanceof ProtocolError, false, read)
+}
 
 /** Does what docs/recovery.md says, from what the nodes report. It knows nothing of the injected damage. */
 export class Operator {
@@ -112,12 +125,14 @@ export class Operator {
   }
 
   /** Leaves the request that the command leaves for a running node, once no replica is left that could be copied whole. */
-  #maybeAcceptMix(node: SimNode, { topic, partition, dir, damage }: Log): boolean {
+  #maybeAcceptMix(node: SimNode, log: Log): boolean {
+    const { topic, partition, dir, damage } = log
     const isOfNoHelp = (other: SimNode): boolean => {
       const replica = other.components?.logs.get(topic, partition)
       if (replica === undefined) return false
-      // A follower cannot fetch past the damage of its leader.
-      const isStuck = damage.ranges.some(({ end }) => replica.logEndOffset < end)
+      // A follower cannot fetch past the damage of its leader, nor past a gap behind it, which demands a new copy.
+      const from = replica.logEndOffset
+      const isStuck = damage.ranges.some(({ end }) => from < end) || (from < log.purge.to && hasGapsFrom(log, from))
       return other === node || isStuck || !replica.damage.ranges.every(isDoubtful)
     }
     const request = new AcceptedLoss(node.disk, dir)
