@@ -188,9 +188,8 @@ export class PeerCopies implements CopySource {
       const from = offset === lacked ? offset : Math.min(offset, batch?.baseOffset ?? offset)
       if (copy.isHalfCopied || batch === undefined || !pieceOf(log, [batch], from, batch.nextOffset)) return false
     }
-    // After half a copy no gap in doubt can count as compaction, so the copy is first tried without writing.
-    if (log.damage.ranges.every(({ mayBeCompacted }) => mayBeCompacted))
-      for (let at = log.localLogStartOffset; at < end;) at = (await this.#referenceTo(brokerId, end).read(at, end)).next
+    // A half-copied log settles no gap in doubt and is no reference, so the copy is first tried without writing.
+    for (let at = log.localLogStartOffset; at < end;) at = (await this.#referenceTo(brokerId, end).read(at, end)).next
     return true
   }
 

@@ -11,19 +11,19 @@ import { type Cluster, clusterWithTopic } from '../cluster.ts'
 const LIVE_KEYS = 'w,x,y,a,b'
 
 /** Writes w, gone, x, the tombstone of gone, y, a and b, each in a segment. Some brokers remove gone and its tombstone. */
-async function deletedOn(compacting: readonly number[]): Promise<Cluster> {
+async function deletedOn(compacting: readonly number[], first: readonly string[] = []): Promise<Cluster> {
   const c = await clusterWithTopic()
   const configs = { 'cleanup.policy': 'compact', 'delete.retention.ms': '0', 'internal.segment.bytes': '100' }
   for (const [key, value] of Object.entries(configs)) c.setConfig(RESOURCE.TOPIC, 't', key, value)
-  for (const [offset, key] of ['w', 'gone', 'x', 'gone', 'y', 'a', 'b'].entries()) {
-    const value = offset === 3 ? null : Buffer.of(1)
+  for (const [offset, key] of [...first, 'w', 'gone', 'x', 'gone', 'y', 'a', 'b'].entries()) {
+    const value = offset === first.length + 3 ? null : Buffer.of(1)
     const records = buildBatch({ records: [{ timestamp: c.time.wallMs(), key: Buffer.from(key), value }] })
     const entries = [{ topic: 't', topicId: ZERO_UUID, partition: 0, records }]
     void c.leader().replicas.append({ acks: -1, timeoutMs: 1000, origin: 'client', apiVersion: 11, entries })
     await c.run(600)
     for (const node of c.nodes) node.partition().log.roll()
     await c.run(10)
-    if (offset >= 5) for (const id of compacting) void c.node(id).logs.cleaner.compactNow()
+    if (offset >= first.length + 5) for (const id of compacting) void c.node(id).logs.cleaner.compactNow()
     await c.run(600)
   }
   c.controllerResponds = false
@@ -133,3 +133,23 @@ t.test('a reference that begins its own repair during the copy is given up', asy
   await c.run(10_000)
   t.same([stateOn(c, 3), c.node(3).partition().log.damage.lastRepairs[0]?.from], [LIVE_KEYS, [2]])
 })
+
+for (const [early, late] of [
+  [1, 2],
+  [2, 1],
+] as const)
+  t.test(`two replicas repair each other if only broker ${early} has damage before the last gap`, async (t) => {
+    const c = await deletedOn([1, 2], ['u', 'v'])
+    await c.node(3).stop()
+    c.fence(3)
+    c.change({ isr: [1, 2] })
+    await c.run(1000)
+    c.node(early).logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+    c.node(early)
+      .disk.open('/data/t-0/00000000000000000001.log')
+      .write(30, [Buffer.of(9)])
+    await damage(c, late, 7)
+    await c.run(60_000)
+    for (const id of [1, 2]) t.same(c.node(id).partition().log.damage.ranges, [])
+    t.same([stateOn(c, 1), stateOn(c, 2)], Array(2).fill(`u,v,${LIVE_KEYS}`))
+  })
