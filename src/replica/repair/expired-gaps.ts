@@ -1,6 +1,7 @@
 // Each replica removes tombstones by its own clock. So each may have records in another's gaps, although nothing is lost.
 import type { Offsets } from '../../../protocol/offsets.ts'
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
+import { readMessages } from '../../../protocol/records/legacy.ts'
 import { type DecodedRecord, readRecords } from '../../../protocol/records/record.ts'
 import { giveBack } from '../../base/slabs.ts'
 import type { Log } from '../../log/log.ts'
@@ -41,10 +42,11 @@ export async function lacksOnlyExpired(peers: PeerReader, partition: Partition, 
   return log.damage.ranges.every((range) => isAmong(range, ranges))
 }
 
+const recordsOf = (batch: BatchView) => (batch.magic < 2 ? readMessages(batch).values() : readRecords(batch))
+
 /** Returns false if the batch has a value that counts, or there are too many keys. */
 function addTombstones(tombstones: Tombstones, batch: BatchView, skipsValues: boolean): boolean {
-  if (batch.magic < 2) return false
-  for (const { key, value, offset } of readRecords(batch)) {
+  for (const { key, value, offset } of recordsOf(batch)) {
     if (skipsValues && value !== null) continue
     if (key === null || value !== null) return false
     tombstones.keyBytes += key.length
@@ -58,9 +60,9 @@ function addTombstones(tombstones: Tombstones, batch: BatchView, skipsValues: bo
 function needsTombstone({ offsets }: Tombstones, open: Set<number>, batch: BatchView): boolean {
   if (batch.isControl) open.delete(batch.producerId)
   else if (batch.isTransactional && batch.recordCount > 0) open.add(batch.producerId)
-  const isDeleted = ({ key, value, offset }: DecodedRecord) =>
+  const isDeleted = ({ key, value, offset }: Pick<DecodedRecord, 'key' | 'value' | 'offset'>) =>
     key !== null && value !== null && offset < (offsets.get(key.toString('latin1')) ?? 0)
-  return batch.magic < 2 || (!batch.isControl && readRecords(batch).some(isDeleted))
+  return !batch.isControl && recordsOf(batch).some(isDeleted)
 }
 
 /** Yields no batch for a live replica that does not answer. */

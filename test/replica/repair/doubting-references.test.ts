@@ -1,6 +1,8 @@
 import t from 'tap'
 import { batches } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
+import { downConvert } from '../../../protocol/records/convert.ts'
+import { readMessages } from '../../../protocol/records/legacy.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { RESOURCE } from '../../../src/metadata/image.ts'
@@ -17,10 +19,12 @@ interface Scenario {
   readonly damaged?: number
   /** Broker 3 loses nothing, but cannot help. */
   readonly third?: 'away' | 'half copied'
+  /** All brokers have the segment at this offset in the format of Apache Kafka 0.10. */
+  readonly legacy?: number
 }
 
 /** Brokers 1 and 3 compact what broker 2 has missed, and then lose their lists of gaps. Returns what both have at the end. */
-async function afterLostLists({ before, after, lost, damaged, third }: Scenario) {
+async function afterLostLists({ before, after, lost, damaged, third, legacy }: Scenario) {
   const c = await clusterWithTopic()
   const configs = { 'cleanup.policy': 'compact', 'delete.retention.ms': '0', 'internal.segment.bytes': '100' }
   for (const [key, value] of Object.entries(configs)) c.setConfig(RESOURCE.TOPIC, 't', key, value)
@@ -59,6 +63,8 @@ async function afterLostLists({ before, after, lost, damaged, third }: Scenario)
     c.node(3)
       .disk.open(`${stem(damaged)}.log`)
       .write(30, [Buffer.of(9)])
+  for (const { disk } of legacy === undefined ? [] : c.nodes)
+    disk.tamper(`${stem(legacy)}.log`, downConvert([disk.peek(`${stem(legacy)}.log`)!], 1))
   c.pause(2)
   await c.start(2)
   if (third === 'away') c.fence(3)
@@ -69,7 +75,10 @@ async function afterLostLists({ before, after, lost, damaged, third }: Scenario)
   return (third ? [1] : [1, 3]).map((id) => {
     const { ranges, isHalfCopied, unchecked } = c.node(id).partition().log.damage
     if (ranges.length > 0) return { isHalfCopied }
-    const keys = [...batches(c.bytes(id))].flatMap((batch) => Array.from(readRecords(batch), ({ key }) => String(key)))
+    const records = [...batches(c.bytes(id))].flatMap<{ key: Buffer | null }>((one) =>
+      one.magic < 2 ? readMessages(one) : [...readRecords(one)],
+    )
+    const keys = records.map(({ key }) => String(key))
     return { keys: keys.sort().join(''), isUnchecked: unchecked.after(0).length > 0 }
   })
 }
@@ -113,4 +122,9 @@ t.test('that tombstone also counts if no other replica answers', async (t) => {
 t.test('the values of a half-copied replica keep a gap from counting as compaction', async (t) => {
   const logs = await afterLostLists({ before: 'w k x', after: 'uy v yz a', lost: 5, third: 'half copied' })
   t.match(logs, [{ isHalfCopied: false }])
+})
+
+t.test('a record in an old format keeps no later gap from counting as compaction', async (t) => {
+  const logs = await afterLostLists({ before: 'w k x', after: 'ky yz a', third: 'away', legacy: 0 })
+  t.match(logs, [{ keys: 'akwxyz' }])
 })

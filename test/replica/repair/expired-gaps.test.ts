@@ -25,7 +25,8 @@ t.test('a gap passes for compaction only if no record of the log needs what anot
     ['a value', record(0, 'a', value), record(1, 'b', value), false],
     ['a marker without records', record(0, 'a', value), abort(1), true],
     ['the marker of an own record', record(0, 'a', value, true), abort(1), false],
-    ['a tombstone in a format before 0.11', record(0, 'a', value), legacy(record(1, 'b', null)), false],
+    ['a tombstone in a format before 0.11', record(0, 'a', value), legacy(record(1, 'b', null)), true],
+    ['a tombstone of an own value, in that format', legacy(record(0, 'a', value)), legacy(record(1, 'a', null)), false],
     ['no answer', record(0, 'a', value), undefined, false],
   ]
   for (const [what, own, elsewhere, passes] of cases) {
