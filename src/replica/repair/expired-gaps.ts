@@ -9,12 +9,7 @@ import { isAmong } from '../../log/state/damage/log-damage.ts'
 import type { Partition } from '../partition.ts'
 import type { PeerReader } from './peer-reader.ts'
 
-interface Tombstones {
-  /** The offset of each key's last tombstone. */
-  readonly offsets: Map<string, number>
-  keyBytes: number
-}
-
+/** Each time the keys of the tombstones exceed this, the log is checked against them, and they are dropped. */
 const MAX_KEY_BYTES = 2 * 1024 * 1024
 const READ_BYTES = 1024 * 1024
 
@@ -26,42 +21,46 @@ const READ_BYTES = 1024 * 1024
 export async function lacksOnlyExpired(peers: PeerReader, partition: Partition, behind: number[]): Promise<boolean> {
   const { log } = partition
   const { ranges } = log.damage
-  const tombstones: Tombstones = { offsets: new Map(), keyBytes: 0 }
+  const tombstones = new Map<string, number>()
   const ended = ranges.map(() => new Set<number>())
+  const isAnyNeeded = async (): Promise<boolean> => {
+    const open = new Set<number>()
+    for (const [at, { start }] of ranges.entries()) {
+      for await (const batch of ownBatches(log, ranges[at - 1]?.end ?? log.logStartOffset, start))
+        if (needsTombstone(tombstones, open, batch)) return true
+      if (!open.isDisjointFrom(ended[at]!)) return true
+    }
+    return false
+  }
+  let keyBytes = 0
+  const add = (batch: BatchView, skipsValues: boolean): boolean =>
+    recordsOf(batch).every(({ key, value, offset }) => {
+      if (key === null || value !== null) return skipsValues && value !== null
+      keyBytes += key.length
+      const name = key.toString('latin1')
+      tombstones.set(name, Math.max(offset, tombstones.get(name) ?? 0))
+      return true
+    })
   for (const [at, range] of ranges.entries())
     for await (const [brokerId, batch] of batchesElsewhere(peers, partition, range)) {
       if (batch?.isControl) ended[at]!.add(batch.producerId)
-      else if (batch === undefined || !addTombstones(tombstones, batch, behind.includes(brokerId))) return false
+      else if (batch === undefined || !add(batch, behind.includes(brokerId))) return false
+      if (keyBytes <= MAX_KEY_BYTES) continue
+      if (await isAnyNeeded()) return false
+      tombstones.clear()
+      keyBytes = 0
     }
-  const open = new Set<number>()
-  for (const [at, { start }] of ranges.entries()) {
-    for await (const batch of ownBatches(log, ranges[at - 1]?.end ?? log.logStartOffset, start))
-      if (needsTombstone(tombstones, open, batch)) return false
-    if (!open.isDisjointFrom(ended[at]!)) return false
-  }
-  return log.damage.ranges.every((range) => isAmong(range, ranges))
+  return !(await isAnyNeeded()) && log.damage.ranges.every((range) => isAmong(range, ranges))
 }
 
 const recordsOf = (batch: BatchView) => (batch.magic < 2 ? readMessages(batch).values() : readRecords(batch))
 
-/** Returns false if the batch has a value that counts, or there are too many keys. */
-function addTombstones(tombstones: Tombstones, batch: BatchView, skipsValues: boolean): boolean {
-  for (const { key, value, offset } of recordsOf(batch)) {
-    if (skipsValues && value !== null) continue
-    if (key === null || value !== null) return false
-    tombstones.keyBytes += key.length
-    const name = key.toString('latin1')
-    tombstones.offsets.set(name, Math.max(offset, tombstones.offsets.get(name) ?? 0))
-  }
-  return tombstones.keyBytes <= MAX_KEY_BYTES
-}
-
 /** Also keeps track of the producers whose transactions are open. */
-function needsTombstone({ offsets }: Tombstones, open: Set<number>, batch: BatchView): boolean {
+function needsTombstone(tombstones: Map<string, number>, open: Set<number>, batch: BatchView): boolean {
   if (batch.isControl) open.delete(batch.producerId)
   else if (batch.isTransactional && batch.recordCount > 0) open.add(batch.producerId)
   const isDeleted = ({ key, value, offset }: Pick<DecodedRecord, 'key' | 'value' | 'offset'>) =>
-    key !== null && value !== null && offset < (offsets.get(key.toString('latin1')) ?? 0)
+    key !== null && value !== null && offset < (tombstones.get(key.toString('latin1')) ?? 0)
   return !batch.isControl && recordsOf(batch).some(isDeleted)
 }
 

@@ -44,3 +44,17 @@ t.test('a marker of an ended transaction is not needed, whatever gaps the logs h
   Object.defineProperty(partition.log.damage, 'ranges', { value: [{ start: 3, end: 6 }] })
   t.ok(await lacksOnlyExpired(peers, partition, []))
 })
+
+t.test('tombstones are judged by their keys, however many bytes these have', async (t) => {
+  const large = [...'pqrstu'].map((letter, at) => record(2 + at, letter.repeat(600_000), null))
+  for (const [first, last, passes] of [
+    ['b', 'c', true],
+    ['a', 'c', false],
+    ['b', 'a', false],
+  ] as const) {
+    const { partition, peers } = await replicasOf([record(0, 'a', Buffer.of(1))], [])
+    peers.read = async () => ({ batches: [record(1, first, null), ...large, record(8, last, null)], resumesAt: -1 })
+    Object.defineProperty(partition.log.damage, 'ranges', { value: [{ start: 1, end: 9 }] })
+    t.equal(await lacksOnlyExpired(peers, partition, [2]), passes, `${first} to ${last}`)
+  }
+})
