@@ -79,6 +79,12 @@ export class PeerCopies implements CopySource {
     return ownEnd === undefined ? gapless : []
   }
 
+  /** A half-copied log settles no gap in doubt and is no reference, so the copy is first tried without writing. */
+  async tryReference(): Promise<void> {
+    const { read, end } = this.#referenceTo([...this.suppliers][0]!, this.reference?.end ?? 0)
+    for (let at = this.#partition.log.localLogStartOffset; at < end;) at = (await read(at, end)).next
+  }
+
   /** Takes the damaged offsets from wherever they are, which only an operator may allow. */
   mix(): void {
     this.#takesGaps = true
@@ -188,8 +194,6 @@ export class PeerCopies implements CopySource {
       const from = offset === lacked ? offset : Math.min(offset, batch?.baseOffset ?? offset)
       if (copy.isHalfCopied || batch === undefined || !pieceOf(log, [batch], from, batch.nextOffset)) return false
     }
-    // A half-copied log settles no gap in doubt and is no reference, so the copy is first tried without writing.
-    for (let at = log.localLogStartOffset; at < end;) at = (await this.#referenceTo(brokerId, end).read(at, end)).next
     return true
   }
 

@@ -183,6 +183,7 @@ export class Repairs {
       return
     }
     this.#maybeHandOver(partition, job, ranges, copies)
+    await copies.tryReference()
     await this.#repair(partition, copies, ranges)
   }
 
@@ -239,8 +240,8 @@ export class Repairs {
     const absent = replicas.length - 1 - answered.length
     // Gaps are usual in a compacted log, which cannot wait for every replica.
     const isUsual = isCompacted(log.config) || log.compactedTo !== undefined
-    const isConfirmed = answered.length > 0
-    if (leader !== NO_LEADER && (absent === 0 || (isUsual && !copies?.silent.size))) this.#acceptGaps(log, isConfirmed)
+    if (leader !== NO_LEADER && (absent === 0 || (isUsual && !copies?.silent.size)))
+      this.#acceptGaps(log, answered.length > 0)
     const isAcceptable = ({ mayBeCompacted }: DamagedRange) => mayBeCompacted && (isUsual || absent === 0)
     if (!isHalfCopied && log.damage.ranges.every(isAcceptable)) return
     this.#noteUnanswered(partition, answered)
