@@ -159,7 +159,7 @@ export class Survey {
   #judgeGapList(): void {
     const { clean, compactedTo, lastWriter, isCompactedByOthers, isMetadataLog } = this.facts
     const { gaps, segments } = this.parts
-    const isVerified = gaps.load(this.#files.names) || (segments.count < 2 && !gaps.hasFile)
+    const isVerified = gaps.load(this.#files.names)
     gaps.needsFile = !isMetadataLog
     gaps.wasCompacted = compactedTo > 0
     if (isMetadataLog) return

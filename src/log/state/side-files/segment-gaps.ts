@@ -44,7 +44,7 @@ export class SegmentGaps {
     this.unchecked = new UncheckedGaps(home)
   }
 
-  /** Returns whether the file is there, and has the right checksum. */
+  /** Returns whether the file has the right checksum, or is missing from a log that needs none. */
   load(names: ReadonlySet<string>): boolean {
     const list = this.#file.read(names)
     const entries = list?.gaps ?? []
@@ -56,7 +56,7 @@ export class SegmentGaps {
     // The topic's settings are not known yet, and a list without names would pass for current at any later time.
     this.#namesSegments = named.length > 0 || (!list?.isVerified && this.#segments.count > 1)
     if (named.length > 0) this.#named = new Map(named.map(({ start, end }) => [end, start - end - 1]))
-    return list?.isVerified ?? false
+    return list?.isVerified ?? (this.#segments.count < 2 && !this.#file.exists)
   }
 
   /** Earlier releases wrote neither `END END` nor `cleaner-offset-checkpoint` before the first compaction. */
@@ -108,10 +108,6 @@ export class SegmentGaps {
   noteCompaction(offset: number): void {
     this.#isUnsaved ||= offset !== this.#compactedTo
     this.#compactedTo = offset
-  }
-
-  get hasFile(): boolean {
-    return this.#file.exists
   }
 
   /** Returns whether a gap is legal, rather than a hole. A gap behind invalid bytes must be listed. */
