@@ -24,6 +24,10 @@ export function forbidAlarms(world: World, isUndamaged = (): boolean => true): v
 /** Keeps a set of the partitions that have been without a clean replica since all their replicas were last in sync. */
 function watchCleanReplicas(world: World): ReadonlySet<string> {
   const withoutClean = new Set<string>()
+  // A replica that a reassignment has removed goes on following until it learns of that.
+  const isKeptElsewhere = (name: string, index: number, replicas: readonly number[]) =>
+    withoutClean.has(`${name}-${index}`) &&
+    world.nodes.some(({ id, components }) => !replicas.includes(id) && components?.logs.get(name, index) !== undefined)
   let seen: unknown
   const check = () => {
     const topics = world.newestImage?.topics
@@ -32,7 +36,8 @@ function watchCleanReplicas(world: World): ReadonlySet<string> {
     for (const { name, partitions } of topics.byName.values())
       for (const [index, { replicas, isr, elr }] of partitions)
         if (isr.length + elr.length === 0) withoutClean.add(`${name}-${index}`)
-        else if (isr.length === replicas.length) withoutClean.delete(`${name}-${index}`)
+        else if (isr.length === replicas.length && !isKeptElsewhere(name, index, replicas))
+          withoutClean.delete(`${name}-${index}`)
   }
   world.checkers.push({ check })
   return withoutClean

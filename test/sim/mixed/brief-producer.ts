@@ -8,6 +8,7 @@ import type { World } from '../world.ts'
 export const BRIEF_TOPIC = 'brief'
 /** A connection starts 64 requests in one turn. */
 const BURSTS = [5, 100, 200, 300]
+/** The longest pause between two stored requests. */
 const STORED_WITHIN_MS = 5000
 const LOOK_EVERY_MS = 100
 
@@ -35,8 +36,10 @@ export async function sendAndClose(world: World, client: ClusterClient): Promise
   await client.sleep(0)
   client.close()
   world.count('closes right after sending')
+  let stored = replica.log.logEndOffset
   for (let calmMs = 0; isInOffice() && replica.log.logEndOffset < end; await client.sleep(LOOK_EVERY_MS)) {
-    calmMs = isCalm(world) ? calmMs + LOOK_EVERY_MS : 0
+    calmMs = isCalm(world) && replica.log.logEndOffset === stored ? calmMs + LOOK_EVERY_MS : 0
+    stored = replica.log.logEndOffset
     must(
       calmMs < STORED_WITHIN_MS,
       'requests before a close are lost',
