@@ -207,7 +207,11 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     breaks: 'a copy that is given up halfway brings no deleted key back',
     tests: ['test/replica/repair/compacted-repairs.test.ts'],
     patches: [
-      { file: 'src/log/state/damage/log-damage.ts', find: '[...this.#ranges, HALF_COPIED]', replace: 'this.#ranges' },
+      {
+        file: 'src/log/state/damage/log-damage.ts',
+        find: '[...this.#ranges, HALF_COPIED_ENTRY]',
+        replace: 'this.#ranges',
+      },
     ],
   },
   {

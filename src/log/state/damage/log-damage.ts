@@ -37,7 +37,7 @@ interface Parts {
 
 const MAX_LAST_REPAIRS = 100
 /** This entry of `damage-checkpoint` has no offsets, so earlier releases ignore it. */
-const HALF_COPIED: Offsets = { start: 0, end: 0 }
+const HALF_COPIED_ENTRY: Offsets = { start: 0, end: 0 }
 
 /**
  * The known damage of a log (ADR 23). Damage stays in its segment until a repair replaces the file. A start reads no
@@ -87,7 +87,7 @@ export class LogDamage {
     this.storedUnanswered = this.#unansweredFile.read(names)
     const list = this.#file.read(names)
     if (list?.isVerified) this.#proven.push(...list.gaps)
-    this.isHalfCopied = list?.gaps.at(-1)?.end === HALF_COPIED.end
+    this.isHalfCopied = list?.gaps.at(-1)?.end === HALF_COPIED_ENTRY.end
     return (
       list?.gaps.filter(({ end }) => end > 0) ??
       (this.#file.exists ? [{ start: 0, end: Number.POSITIVE_INFINITY }] : [])
@@ -190,7 +190,7 @@ export class LogDamage {
   /** Writes the checkpoint file, or removes it if no damage is left. With a doubtful range it proves nothing. */
   save(): void {
     this.isHalfCopied &&= this.#ranges.length > 0
-    const gaps = this.isHalfCopied ? [...this.#ranges, HALF_COPIED] : this.#ranges
+    const gaps = this.isHalfCopied ? [...this.#ranges, HALF_COPIED_ENTRY] : this.#ranges
     // A start scans the listed ranges again. Without that file, it would take truncated batches there for intact.
     if (gaps.length > 0) this.#parts.truncated?.syncNow()
     this.#file.saveNow(gaps.length === 0 ? undefined : { gaps, isVerified: !this.#ranges.some(isDoubtful) })
