@@ -422,11 +422,7 @@ export class Log {
   write(): void | Promise<void> {
     const state = this.#state
     if (state.failure !== undefined) throw state.failure
-    try {
-      state.writeQueued()
-    } catch (error) {
-      throw state.fail(error)
-    }
+    state.guard(() => state.writeQueued())
     const unflushed = state.writtenEndOffset - this.recoveryPoint
     return unflushed >= state.config['flush.messages'] ? this.flush() : undefined
   }

@@ -527,13 +527,7 @@ export class Segment {
     }
     // Check that the file ends with a complete batch. Otherwise new records would be appended after garbage, where no
     // reader could find them.
-    let end = last.position
-    this.readSync(
-      this.find(last.position, (batch, position) => {
-        end = position + batch.sizeInBytes
-        return false
-      }),
-    )
+    const end = this.readLast((batch, position) => position + batch.sizeInBytes) ?? last.position
     if (end !== this.writtenBytes) return false
     if (this.timeIndex.count === 0) return true
     const { offset } = this.timeIndex.last()
@@ -548,12 +542,12 @@ export class Segment {
     return this.readLast((batch) => batch.nextOffset) ?? this.baseOffset
   }
 
-  readLast(fieldOf: (batch: BatchView) => number): number | undefined {
+  readLast(fieldOf: (batch: BatchView, position: number) => number): number | undefined {
     if (this.writtenBytes === 0) return undefined
     let field: number | undefined
     this.readSync(
-      this.find(this.offsetIndex.last().position, (batch) => {
-        field = fieldOf(batch)
+      this.find(this.offsetIndex.last().position, (batch, position) => {
+        field = fieldOf(batch, position)
         return false
       }),
     )

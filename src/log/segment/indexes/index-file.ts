@@ -1,4 +1,4 @@
-import { type Disk, type DiskFile, unless, withFile } from '../../../base/disk.ts'
+import { type Disk, type DiskFile, syncFile, unless, withFile } from '../../../base/disk.ts'
 import { isBadBlock } from '../../files/bad-blocks.ts'
 import { indexMemory, type Releasable } from './index-memory.ts'
 
@@ -136,12 +136,7 @@ export abstract class IndexFile implements Releasable {
   async sync(): Promise<void> {
     if (!this.#unsynced || this.count === 0) return
     this.#unsynced = false
-    const file = this.disk.open(this.path)
-    try {
-      await file.syncAsync()
-    } finally {
-      file.close()
-    }
+    await syncFile(this.disk, this.path)
   }
 
   #write(action: (file: DiskFile) => void): void {
