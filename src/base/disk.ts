@@ -134,6 +134,8 @@ export function isBusy(error: unknown): error is DiskError {
   return error instanceof DiskError && (error.code === 'EPERM' || error.code === 'EBUSY')
 }
 
+export const isMissingFile = (error: unknown): boolean => error instanceof DiskError && error.code === 'ENOENT'
+
 /** Returns whether a read failed because the file is damaged or gone. */
 export const isUnreadable = (error: unknown): error is DiskError =>
   error instanceof DiskError && (error.code === 'EIO' || error.code === 'ENOENT')

@@ -1,7 +1,7 @@
 import { BATCH_OVERHEAD, type BatchView } from '../../../protocol/records/batch.ts'
 import { assert } from '../../base/assert.ts'
 import type { FileRange } from '../../base/chunks.ts'
-import { type Disk, DiskError, type DiskFile, isDiskFull } from '../../base/disk.ts'
+import { type Disk, type DiskFile, isDiskFull, isMissingFile } from '../../base/disk.ts'
 import type { SlabPool } from '../../base/slabs.ts'
 import { BEFORE_ALL_CHANGES, type Mark, markChange, takeMark } from '../changes.ts'
 import {
@@ -370,7 +370,7 @@ export class Segment {
     if (!isSupported) return undefined
     const ended = step.catch((error: unknown) => {
       // The unfinished copy of a compaction does not follow a rename of its directory.
-      if (!(error instanceof DiskError && error.code === 'ENOENT')) throw error
+      if (!isMissingFile(error)) throw error
     })
     this.#writtenBack = Promise.all([this.#writtenBack, ended]).then(() => {})
     return this.#writtenBack

@@ -1,5 +1,5 @@
 import path from 'node:path'
-import { DiskError } from '../../base/disk.ts'
+import { DiskError, isMissingFile } from '../../base/disk.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { LogState } from './log-state.ts'
 
@@ -190,8 +190,7 @@ export class Flusher {
     try {
       await segment.flush(hasEnded)
     } catch (error) {
-      const isMissing = error instanceof DiskError && error.code === 'ENOENT'
-      if (!segment.isRemoved || !isMissing) throw error
+      if (!segment.isRemoved || !isMissingFile(error)) throw error
     }
   }
 
@@ -217,7 +216,7 @@ export class Flusher {
         await disk.syncDirAsync(dir)
       } catch (error) {
         // A move to another log directory may rename the directory before the sync has opened it.
-        if (this.#log.dir === dir || !(error instanceof DiskError && error.code === 'ENOENT')) throw error
+        if (this.#log.dir === dir || !isMissingFile(error)) throw error
         this.#dirUnsynced = true
         return this.#flushDirs()
       }

@@ -1,7 +1,7 @@
 // Keeps on disk what a log must know of the records that only the store has (ADR 28).
 
 import type { EpochEntry } from '../../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
-import { DiskError, isDiskFull, syncFileNow } from '../../../base/disk.ts'
+import { isDiskFull, isMissingFile, syncFileNow } from '../../../base/disk.ts'
 import { FILE_CHANGES, takeMark } from '../../changes.ts'
 import type { LogState } from '../../state/log-state.ts'
 import type { RemoteRange } from '../../state/side-files/remote-range-file.ts'
@@ -40,7 +40,7 @@ export async function saveRangeAhead(log: LogState, range: RemoteRange): Promise
     if (remoteRangeFile.has(range)) log.remoteRange = range
   } catch (error) {
     // The removal copes with a full disk, and with files that have moved meanwhile.
-    if (!isDiskFull(error) && !(error instanceof DiskError && error.code === 'ENOENT')) throw log.fail(error)
+    if (!isDiskFull(error) && !isMissingFile(error)) throw log.fail(error)
   }
 }
 

@@ -1,5 +1,5 @@
 import { assert } from '../../../base/assert.ts'
-import { DiskError, isDiskFull, unlessFailed } from '../../../base/disk.ts'
+import { isDiskFull, isMissingFile, unlessFailed } from '../../../base/disk.ts'
 import { ALL_CHANGES } from '../../changes.ts'
 import { DELETED_SUFFIX } from '../../file-names.ts'
 import { isBadBlock } from '../../files/bad-blocks.ts'
@@ -246,8 +246,7 @@ export class LogTruncation {
   #sync(segment: Segment, sync: () => Promise<void>): DiskWork {
     const later = () =>
       sync().catch((error: unknown) => {
-        const isGone = segment.isRemoved && error instanceof DiskError && error.code === 'ENOENT'
-        if (!isGone) throw this.#log.fail(error)
+        if (!segment.isRemoved || !isMissingFile(error)) throw this.#log.fail(error)
       })
     return call({ isSync: true, now: () => {}, later })
   }

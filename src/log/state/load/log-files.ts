@@ -1,5 +1,5 @@
 import path from 'node:path'
-import { type Disk, DiskError } from '../../../base/disk.ts'
+import { type Disk, isMissingFile } from '../../../base/disk.ts'
 import { fileIn } from '../../../base/file-in.ts'
 import { offsetOfFile, offsetsOfFiles, segmentFile } from '../../file-names.ts'
 
@@ -31,7 +31,7 @@ export class LogFiles {
     try {
       if (!isNew) this.found = new Set(disk.list(dir).flatMap(({ name, isDirectory }) => (isDirectory ? [] : name)))
     } catch (error) {
-      if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
+      if (!isMissingFile(error)) throw error
       this.isNew = true
     }
     this.#names = new Set(this.found)
