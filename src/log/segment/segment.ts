@@ -295,8 +295,9 @@ export class Segment {
   }
 
   mayHaveEmptyBatches(position: number, bytes: number): boolean {
+    if (this.#emptyBlocks === undefined) return false
     for (let at = Math.floor(position / BLOCK_BYTES); at * BLOCK_BYTES < position + bytes; at++)
-      if (this.#emptyBlocks?.has(at)) return true
+      if (this.#emptyBlocks.has(at)) return true
     return false
   }
 
