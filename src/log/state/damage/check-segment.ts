@@ -69,9 +69,10 @@ export function* checkSegment(log: LogParts, segment: Segment, options: CheckOpt
 /** Two batches that agree across the start of a segment count more than the list, which has no checksum either. */
 function epochBefore({ segments, epochs }: LogParts, segment: Segment): number | undefined {
   const listed = epochs.epochAt(segment.baseOffset - 1)
+  if (listed === undefined) return undefined
   return unless(isUnreadable, listed, () => {
     const first = segment.firstBatch()?.partitionLeaderEpoch ?? NO_LEADER_EPOCH
-    if (listed === undefined || first === listed || first === NO_LEADER_EPOCH) return listed
+    if (first === listed || first === NO_LEADER_EPOCH) return listed
     const last = segments.holding(segment.baseOffset - 1)?.readLast((batch) => batch.partitionLeaderEpoch)
     return last === first ? first : listed
   })
