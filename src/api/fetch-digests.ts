@@ -13,7 +13,7 @@ const READING_MS = 1000
 export const wantsDigest = (services: Services, { topics }: FetchRequest, context: RequestContext): boolean =>
   (topics[0]?.partitions[0]?.digestEnd ?? -1) >= 0 && mayOnCluster(services, context, 'CLUSTER_ACTION')
 
-/** Answers a broker that asks for digests of offsets (ADR 31). It asks again for partitions that are left out. */
+/** Answers a broker that asks for digests of offsets (ADR 31, 48). It asks again for partitions that are left out. */
 export async function fetchDigest(
   { replicas }: Services,
   { topics }: FetchRequest,
@@ -26,9 +26,11 @@ export async function fetchDigest(
     .map(({ topicId, partition, currentLeaderEpoch, fetchOffset: start, digestEnd: end }) =>
       reads.run(async () => {
         if (replicas.clock.monotonicMs() > endMs) return []
-        const digest = await replicas.digest({ topic: '', topicId, partition }, currentLeaderEpoch, { start, end })
+        const name = { topic: '', topicId, partition }
+        const digest = await replicas.digest(name, currentLeaderEpoch, { start, end })
         const outcome = typeof digest === 'number' ? { errorCode: digest } : { errorCode: ErrorCode.NONE, digest }
-        return { topicId, partitions: [{ partitionIndex: partition, highWatermark: -1, records: null, ...outcome }] }
+        const offsets = { highWatermark: -1, compactedTo: replicas.compactedTo(name) }
+        return { topicId, partitions: [{ partitionIndex: partition, records: null, ...offsets, ...outcome }] }
       }),
     )
   return { errorCode: ErrorCode.NONE, responses: (await Promise.all(answers)).flat() }

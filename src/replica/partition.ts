@@ -38,6 +38,8 @@ export interface PartitionContext {
   brokerEpochOf(brokerId: number): BrokerEpoch | undefined
   /** Tells the fetcher of a follower. Called in the middle of a change, so it must not read the partition. */
   changed?(partition: Partition): void
+  /** Asks how far the other replicas have compacted. Returns undefined on a broker that does not replicate. */
+  compactedElsewhere?(partition: Partition): Promise<number> | undefined
 }
 
 /**
@@ -164,6 +166,7 @@ export class Partition {
 
   #attachLog(): void {
     this.#log.compaction.mayPurge = (end) => this.#leaderState?.mayPurge(end) ?? true
+    this.#log.compaction.compactedElsewhere = () => this.#context.compactedElsewhere?.(this)
     this.#log.onChange = () => this.#changed()
   }
 

@@ -16,6 +16,7 @@ import type { TopicImage } from '../metadata/image.ts'
 import { EMPTY_IMAGE, isActive, type MetadataImage, NO_LEADER } from '../metadata/image.ts'
 import type { LocalChanges } from '../metadata/topics-delta.ts'
 import { CodecThreads } from './codec-threads/codec-threads.ts'
+import { CompactedElsewhere } from './compacted-elsewhere.ts'
 import type { ReplicaConfig } from './config.ts'
 import { FetcherManager } from './follow/fetcher-manager.ts'
 import { HostedPartitions } from './hosted-partitions.ts'
@@ -158,6 +159,7 @@ export class ReplicaManager {
   readonly #repairs: Repairs
   readonly #comparisons: Comparisons | undefined
   readonly #peers: PeerReader | undefined
+  readonly #compactedElsewhere: CompactedElsewhere | undefined
   readonly #hosted: HostedPartitions
   readonly #newestImage: () => MetadataImage
   #image: MetadataImage = EMPTY_IMAGE
@@ -231,6 +233,7 @@ export class ReplicaManager {
         hasSteppedBack: (id) => this.hasSteppedBack(id),
         brokerEpochOf: (id) => this.#image.cluster.brokers.get(id)?.epoch,
         changed: (partition) => this.fetchers?.changed(partition),
+        compactedElsewhere: (partition) => this.#compactedElsewhere?.of(partition),
       },
     })
     this.traffic = new ReplicationTraffic({ brokerId, clock, config })
@@ -246,6 +249,7 @@ export class ReplicaManager {
     })
     const { replication: ports, logger } = options
     this.#peers = ports && new PeerReader({ brokerId, ports, timers, image: () => this.#image })
+    this.#compactedElsewhere = this.#peers && new CompactedElsewhere(this.#peers, timers)
     this.#comparisons = this.#peers && new Comparisons(this.#peers, system)
     this.#repairs = new Repairs({
       clock,
@@ -392,6 +396,12 @@ export class ReplicaManager {
   async digest(name: PartitionName, leaderEpoch: number, range: Offsets): Promise<Digest | ErrorCode> {
     const partition = this.find(name)
     return typeof partition === 'number' ? partition : serveDigest(partition, leaderEpoch, range)
+  }
+
+  /** Returns the offset below which a replica has no deleted value left, or 0 if this broker cannot tell. */
+  compactedTo(name: PartitionName): number {
+    const partition = this.find(name)
+    return typeof partition === 'number' ? 0 : Math.max(partition.log.compactedTo ?? 0, partition.logStartOffset)
   }
 
   /** Compares a log with its other replicas; see repair/compare.ts. */

@@ -197,6 +197,14 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     ],
   },
   {
+    name: 'tombstones-expire-alone',
+    breaks: 'a tombstone outlasts the last copy of its value',
+    tests: ['test/replica/compacted-elsewhere.test.ts'],
+    patches: [
+      { file: 'src/log/operations/compact/batch-filter.ts', find: ' && options.mayExpire(batch)', replace: '' },
+    ],
+  },
+  {
     name: 'reference-is-not-confirmed',
     breaks: 'a repair that outlasts a tombstone brings no deleted key back',
     tests: ['test/replica/repair/compacted-repairs.test.ts'],

@@ -165,6 +165,12 @@ export class Node {
     this.#death!.die()
   }
 
+  /** Compacts without a look at the other replicas, as Apache Kafka and earlier releases do. */
+  compactAlone(): Promise<void> {
+    for (const { log } of this.replicas.partitions()) log.compaction.compactedElsewhere = () => undefined
+    return this.logs.cleaner.compactNow()
+  }
+
   /** Applies new records of the metadata log. */
   applyMetadata(): void {
     if (!this.isUp || !this.receivesMetadata) return

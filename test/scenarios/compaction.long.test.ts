@@ -47,7 +47,7 @@ const keysOn = (c: ScenarioCluster, id: number): string[] => {
 }
 
 t.test(
-  'a restarted replica drops deleted and aborted records, even if compaction removed their tombstone and abort marker while the replica was down',
+  'a restarted replica drops deleted and aborted records, even if compaction removed the abort marker while it was down; the tombstone waits for it',
   async (t) => {
     const c = await start(t, 500)
     const transactionalId = 'billing'
@@ -60,12 +60,14 @@ t.test(
     await write(c, 'deleted', null)
     await c.ask(1, API_KEY.END_TXN, { transactionalId, producerId, producerEpoch, committed: false }, { version: 5 })
     await keepWriting(c)
-    t.same(keysOn(c, 1), ['filler'])
+    t.same(keysOn(c, 1), ['deleted', 'filler'])
     await c.boot(3)
     await c.allInSync()
     await c.run(1000)
-    t.same(keysOn(c, 3), ['filler'])
+    t.same(keysOn(c, 3), ['deleted', 'filler'])
     t.equal(c.replica(3).lastStableOffset, c.replica(1).lastStableOffset)
+    await keepWriting(c)
+    for (const id of [1, 2, 3]) t.same(keysOn(c, id), ['filler'])
   },
 )
 

@@ -19,6 +19,8 @@ import type { Host } from './host.ts'
 const SEGMENTS_AT_A_TIME = 8
 /** A compaction that did not fit fills the disk at each attempt. It waits this long, or for that much more room. */
 const NO_ROOM = { waitMs: 600_000, growth: 1.25 }
+/** A larger log is not copied again only to let its tombstones expire. They wait for its next compaction. */
+const MAX_AGAIN_BYTES = 16 * 1024 * 1024
 
 /** The metrics of the log cleaner. They are computed each time the cleaner searches for a log to compact. */
 export interface CleanerMetrics {
@@ -112,6 +114,7 @@ export class LogCleaner {
         isDone = await this.#compact(log)
         if (isDone) break
       }
+      if (!isDone) await this.#compactWithheld()
       await this.#removeOldSegments(true)
       return isDone
     })
@@ -123,9 +126,18 @@ export class LogCleaner {
   compactNow(): Promise<void> {
     return this.#passes.run('all', async () => {
       if (!this.#host.config['log.cleaner.enable']) return
-      for (const log of [...this.#host.table.every()])
-        if (isCompacted(log.config) && !this.#damaged.has(log)) await this.#compact(log)
+      for (const log of [...this.#host.table.every()]) await this.#compact(log)
+      await this.#compactWithheld()
     })
+  }
+
+  /** Compacts the small logs again whose tombstones have waited for replicas that have since caught up (ADR 48). */
+  async #compactWithheld(): Promise<void> {
+    const waits = (log: Log) => log.compaction.withheldTo !== undefined && log.sizeBytes <= MAX_AGAIN_BYTES
+    const logs = this.#host.table.every().filter(waits).toArray()
+    const offsets = await Promise.all(logs.map(({ compaction }) => compaction.compactedElsewhere()))
+    for (const [index, log] of logs.entries())
+      if (offsets[index]! >= log.compaction.withheldTo!) await this.#compact(log, true)
   }
 
   /** Returns the logs that are due for a compaction, the log with the highest dirty ratio first. */
@@ -180,19 +192,27 @@ export class LogCleaner {
     return isReady(log) && !log.isTiered && !this.#host.table.futures.has(partitionDirName(log))
   }
 
-  async #compact(log: Log): Promise<boolean> {
+  /** Returns undefined if the log cannot be compacted now, or has no need. */
+  #planToRun(log: Log, isAgain: boolean): CompactionPlan | undefined {
+    if (!isCompacted(log.config) || this.#damaged.has(log) || !this.#canCompact(log)) return undefined
+    const plan = isAgain ? log.compaction.planAgain() : this.#plan(log)
+    return isAgain || plan?.dirtyRatio !== 0 ? plan : undefined
+  }
+
+  async #compact(log: Log, isAgain = false): Promise<boolean> {
     const { environment, config, logger, checkpoints } = this.#host
     const { topic, partition } = log
-    const before = log.sizeBytes
-    if (!this.#canCompact(log)) return false
+    if (this.#planToRun(log, isAgain) === undefined) return false
     const [nowMs, usableBytes] = [environment.clock.monotonicMs(), log.volume?.usableBytes ?? 0]
     const lack = this.#lackedRoom.get(log)
     if (lack !== undefined && nowMs < lack.untilMs && usableBytes < lack.wantedBytes) return false
-    const plan = this.#plan(log)
-    if (plan === undefined || plan.dirtyRatio === 0) return false
-    const untouchedBytes = bytesFrom(log, plan.to)
+    const compactedElsewhere = await log.compaction.compactedElsewhere()
+    const plan = this.#planToRun(log, isAgain)
+    if (plan === undefined) return false
+    const [before, untouchedBytes] = [log.sizeBytes, bytesFrom(log, plan.to)]
     try {
       await log.compaction.run(plan, {
+        compactedElsewhere,
         slices: new Slices(environment, SLICE_MS.compaction),
         maxKeyBytes: Math.floor(
           config['log.cleaner.dedupe.buffer.size'] * environment.memory.scaleOf('compactionKeys'),

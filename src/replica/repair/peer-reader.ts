@@ -89,6 +89,13 @@ export class PeerReader {
     return answer.digest.end < 0 ? ErrorCode.UNSUPPORTED_VERSION : answer.digest
   }
 
+  /** Returns 0 if the broker does not answer. Apache Kafka and earlier releases never tell, so no one waits for them. */
+  async compactedTo(brokerId: number, partition: Partition): Promise<number> {
+    const noOffsets = { fetchOffset: partition.highWatermark, digestEnd: 0, partitionMaxBytes: 0 }
+    const { compactedTo = 0 } = (await this.#digests.ask(brokerId, { partition, ...noOffsets })) ?? {}
+    return compactedTo < 0 ? Number.POSITIVE_INFINITY : compactedTo
+  }
+
   /** Returns what the leader would answer to the next fetch of this follower, apart from the records. */
   probe(leaderId: number, partition: Partition, lastFetchedEpoch: number): Promise<PartitionAnswer | undefined> {
     const { leaderEpoch: currentLeaderEpoch, log } = partition

@@ -37,6 +37,8 @@ export function testClock(view: ClusterView, warnings: Pick<Logger, 'warn'>, tim
       const ofLogs = await settle(view, () => expiringTransaction(view, nowMs) ?? staleHighWatermark(view))
       for (const left of [ofIsrs, ofLogs]) if (left) warnings.warn(`the clock has advanced, but ${left}`)
       await view.despiteKills(() => Promise.all(view.nodes().map(cleanLogs)))
+      // Tombstones begin to expire only when all replicas have compacted.
+      await view.despiteKills(() => Promise.all(view.nodes().map(({ logs }) => logs.cleaner.compactNow())))
       if (view.brokers.some(({ tiering }) => tiering !== undefined)) await view.despiteKills(() => applyTiering(view))
     }),
   }

@@ -23,7 +23,7 @@ async function compacted() {
     await c.run(600)
     for (const node of c.nodes) if (node.isUp) node.partition().log.roll()
     await c.run(10)
-    for (const id of compactedOn) void c.node(id).logs.cleaner.compactNow()
+    for (const id of compactedOn) void c.node(id).compactAlone()
     await c.run(600)
   }
   const keysOn = (id: number) =>

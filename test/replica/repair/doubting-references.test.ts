@@ -41,7 +41,7 @@ async function afterLostLists({ before, after, lost, damaged, third, legacy }: S
     await c.run(600)
     for (const node of c.nodes) if (node.isUp) node.partition().log.roll()
     await c.run(10)
-    for (const id of compactedOn) void c.node(id).logs.cleaner.compactNow()
+    for (const id of compactedOn) void c.node(id).compactAlone()
     await c.run(600)
   }
   for (const word of before.split(' ')) await write(word, [])

@@ -23,7 +23,7 @@ async function deletedOn(compacting: readonly number[], first: readonly string[]
     await c.run(600)
     for (const node of c.nodes) node.partition().log.roll()
     await c.run(10)
-    if (offset >= first.length + 5) for (const id of compacting) void c.node(id).logs.cleaner.compactNow()
+    if (offset >= first.length + 5) for (const id of compacting) void c.node(id).compactAlone()
     await c.run(600)
   }
   c.controllerResponds = false
@@ -53,8 +53,9 @@ function holdRepairAt(c: Cluster, offset: number): () => void {
   const { repair } = c.node(1).partition().log
   const run = repair.run.bind(repair)
   repair.run = (source, ranges) => {
-    const { read } = source.reference!
-    source.reference!.read = (from, end) => (from < offset ? read(from, end) : promise.then(() => read(from, end)))
+    if (source.reference === undefined) return run(source, ranges)
+    const { read } = source.reference
+    source.reference.read = (from, end) => (from < offset ? read(from, end) : promise.then(() => read(from, end)))
     return run(source, ranges)
   }
   return resolve

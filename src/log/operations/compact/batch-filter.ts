@@ -38,6 +38,8 @@ export interface FilterOptions {
    * retention time.
    */
   readonly mayPurge: boolean
+  /** Returns whether no replica has a value left that a tombstone in this batch deletes (ADR 48). */
+  mayExpire(batch: BatchView): boolean
   /** Called with the end offset of each batch from which a tombstone or transaction marker is removed. */
   onPurged(offset: number): void
 }
@@ -72,7 +74,7 @@ export function* filterBatch(batch: BatchView, options: FilterOptions, spareByte
   }
   if (isDue || !isSuperseded(batch, options)) yield* walkRecords(batch, count)
   if (kept === 0) return batch.magic === 2 ? emptied(batch, options) : undefined
-  const needsHorizon = !batch.hasDeleteHorizon && (canDiscard || keepsTombstone)
+  const needsHorizon = !batch.hasDeleteHorizon && (canDiscard || (keepsTombstone && options.mayExpire(batch)))
   const deleteHorizonMs = needsHorizon ? horizonOf(options) : undefined
   if (batch.magic === 2 && kept === batch.recordCount && deleteHorizonMs === undefined) return batch.bytes
   let index = 0

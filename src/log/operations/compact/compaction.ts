@@ -47,6 +47,8 @@ export interface CompactionResources extends CompactionPace {
    */
   readonly maxKeyBytes: number
   readonly loadFactor: number
+  /** The answer of `Compaction.compactedElsewhere`. Tombstones from this offset on get no delete horizon. */
+  readonly compactedElsewhere?: number | undefined
   /** Is told the size of that table, and 0 at the end. */
   onKeys?(bytes: number): void
 }
@@ -62,6 +64,10 @@ export class Compaction {
    * leader, the result is false until all recently active followers have replicated up to `end`.
    */
   mayPurge: (end: number) => boolean = () => true
+  /** Asks for the offset below which all other replicas are compacted. Returns undefined if there can be none. */
+  compactedElsewhere: () => Promise<number> | undefined = () => undefined
+  /** The end of the first batch whose tombstones the last compaction has left without a horizon for their sake. */
+  withheldTo: number | undefined
   readonly #log: LogState
   readonly #parts: OperationParts
   readonly #aborts: TxnIndexReader
@@ -100,6 +106,13 @@ export class Compaction {
       dirtyRatio: added === 0 || isDamaged || !this.#log.slot.isIdle ? 0 : added / (compacted + added),
       isOverdue,
     }
+  }
+
+  /** Plans a compaction of the compacted part alone, which gives the withheld tombstones their horizon. */
+  planAgain(): CompactionPlan | undefined {
+    const { compactedTo: to = -1, segments, damage, slot } = this.#log
+    if (segments.holding(to)?.baseOffset !== to || damage.ranges.length > 0 || !slot.isIdle) return undefined
+    return { from: to, to, dirtyBytes: 0, dirtyRatio: 0, isOverdue: false }
   }
 
   /** Returns an offset below which no truncation of uncommitted markers can reopen a transaction. */
@@ -169,7 +182,13 @@ export class Compaction {
     await this.#readHeldKeys(reader, keys, from).catch(rethrow)
     const leftovers = new Leftovers(keys, this.#log.tombstonesHeldFrom)
     this.#log.gaps.wasCompacted = true
-    await this.#copy(reader, { keys, keysEnd, leftovers, end: to }).catch(rethrow)
+    this.withheldTo = undefined
+    const mayExpire = ({ nextOffset }: BatchView): boolean => {
+      if (nextOffset > keysEnd) return false
+      if (nextOffset > (resources.compactedElsewhere ?? keysEnd)) this.withheldTo ??= nextOffset
+      return this.withheldTo === undefined
+    }
+    await this.#copy(reader, { keys, keysEnd, leftovers, mayExpire, end: to }).catch(rethrow)
     this.#log.gaps.noteCompaction(keysEnd)
     // Make the segment swap durable before advancing `compactedTo`. Otherwise a power failure could restore the
     // uncompacted segments, while the log still treats them as compacted. The next compaction could then remove a key's
@@ -246,7 +265,7 @@ export class Compaction {
    */
   async #copy(
     reader: BatchReader,
-    range: Pick<FilterOptions, 'keys' | 'keysEnd' | 'leftovers' | 'end'>,
+    range: Pick<FilterOptions, 'keys' | 'keysEnd' | 'leftovers' | 'mayExpire' | 'end'>,
   ): Promise<void> {
     const { segments, config, producers, environment } = this.#log
     const old = segments.all.filter(({ baseOffset }) => baseOffset < range.keysEnd)
