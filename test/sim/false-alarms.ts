@@ -5,8 +5,8 @@ import type { NodeEvent, World } from './world.ts'
 const LEGAL: Readonly<Record<string, (report: NodeEvent, withoutClean: ReadonlySet<string>) => boolean>> = {
   'a voter reports the metadata directory that a fault has emptied': ({ node, fields }) =>
     node.lostDirectoryId !== undefined && fields.reason === 'it is empty, although the node has partitions',
-  'uncommitted records set aside after an election without a clean replica': ({ fields }, withoutClean) =>
-    fields.reason === 'diverged' && withoutClean.has(`${fields.topic}-${fields.partition}`),
+  'uncommitted records set aside after an election without a clean replica': ({ node, fields }, withoutClean) =>
+    fields.reason === 'diverged' && withoutClean.has(replicaKey(node.id, fields.topic, fields.partition)),
 }
 
 /** Fails a run that damages no record if a node reports damage or loss. Counts the legal reports by kind. */
@@ -21,23 +21,21 @@ export function forbidAlarms(world: World, isUndamaged = (): boolean => true): v
   })
 }
 
-/** Keeps a set of the partitions that have been without a clean replica since all their replicas were last in sync. */
+const replicaKey = (id: number, topic: unknown, partition: unknown): string => `${id} ${topic}-${partition}`
+
+/** Keeps a set of the replicas that have not been in sync since their partition was without a clean replica. */
 function watchCleanReplicas(world: World): ReadonlySet<string> {
   const withoutClean = new Set<string>()
-  // A replica that a reassignment has removed goes on following until it learns of that.
-  const isKeptElsewhere = (name: string, index: number, replicas: readonly number[]) =>
-    withoutClean.has(`${name}-${index}`) &&
-    world.nodes.some(({ id, components }) => !replicas.includes(id) && components?.logs.get(name, index) !== undefined)
   let seen: unknown
   const check = () => {
     const topics = world.newestImage?.topics
     if (topics === undefined || topics === seen) return
     seen = topics
     for (const { name, partitions } of topics.byName.values())
-      for (const [index, { replicas, isr, elr }] of partitions)
-        if (isr.length + elr.length === 0) withoutClean.add(`${name}-${index}`)
-        else if (isr.length === replicas.length && !isKeptElsewhere(name, index, replicas))
-          withoutClean.delete(`${name}-${index}`)
+      for (const [index, { replicas, isr, elr }] of partitions) {
+        if (isr.length + elr.length === 0) for (const id of replicas) withoutClean.add(replicaKey(id, name, index))
+        for (const id of isr) withoutClean.delete(replicaKey(id, name, index))
+      }
   }
   world.checkers.push({ check })
   return withoutClean

@@ -39,6 +39,20 @@ t.test('no byte of the last copy may be damaged, not even one outside of the che
   t.same(allowed, [0, 1, 2, 3, 4, 5, 6])
 })
 
+t.test('a copy behind a torn roll is no reason to damage another one', async (t) => {
+  const { world, node, log, checker } = lastCopy()
+  const later = buildBatch({ baseOffset: 1, records: [{ timestamp: 1, key: null, value: Buffer.from('later') }] })
+  const [laterSegment, { disk }] = [SEGMENT.replace('0.log', '1.log'), world.addNode(2, { 'log.dirs': '/data' })]
+  const without = node.disk.copy()
+  log.add(recordsIn(later)[0]!)
+  disk.makeDir(DIR)
+  disk.replaceFile(SEGMENT, BATCH.subarray(0, -1))
+  for (const each of [node.disk, disk]) each.replaceFile(laterSegment, later)
+  t.ok(checker.allows(node, without))
+  disk.replaceFile(`${DIR}/unsynced-segment-0`, Buffer.alloc(0))
+  t.notOk(checker.allows(node, without))
+})
+
 t.test('a node that cuts the last copy violates the promise', async (t) => {
   const { node, checker } = lastCopy()
   node.disk.open(SEGMENT).truncate(0)

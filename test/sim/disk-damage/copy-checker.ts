@@ -68,7 +68,7 @@ export class CopyChecker implements Checker {
   /**
    * Returns whether the node's disk may become `after`: each record that is committed, or about to be, must keep
    * an intact copy if it has one. One node must also keep the whole metadata log, since voters do not piece a log together.
-   * A copy counts only on a disk that still has its topic id.
+   * A copy counts only on a disk that still has its topic id, and not behind a torn roll.
    */
   allows(node: SimNode, after: MemoryDisk): boolean {
     const others = this.#world.nodes.filter((other) => other !== node).map(({ disk }) => disk)
@@ -76,8 +76,10 @@ export class CopyChecker implements Checker {
       const { name } = log
       const disks = [...others, after].filter((disk) => name === METADATA_LOG || this.#hasTopicId(disk, name))
       if (name === METADATA_LOG && disks.every((disk) => this.missing(log, [disk]).length > 0)) return false
-      const missing = this.missing({ name, records: [...log.records, ...this.#commits.awaitingCommit(name)] }, disks)
-      return missing.length === 0 || !missing.some(this.#census.inLog(node.disk, log.name))
+      const copies = disks.map((disk) => this.#census.beforeTornRoll(disk, name))
+      const records = [...log.records, ...this.#commits.awaitingCommit(name)]
+      const missing = records.filter((record) => !copies.some((holds) => holds(record)))
+      return missing.length === 0 || !missing.some(this.#census.inLog(node.disk, name))
     })
   }
 

@@ -60,7 +60,6 @@ export class Damage {
   readonly #lostAborts = new Set<SimNode>()
   readonly #lostChecksums = new Set<SimNode>()
   readonly #unlinked = new Map<string, { node: SimNode; bootCount: number }>()
-  #tornRolls: { node: SimNode; log: ReferenceLog; mark: string; end: number }[] = []
   /** By node and compacted log. */
   readonly #falseWitnesses = new Map<string, 'list' | 'index'>()
 
@@ -86,7 +85,6 @@ export class Damage {
       changed(node.disk, (disk) => disk.crash(kind)),
     )
     const note = noteOf(node.disk)
-    this.#noteBehindTornRolls()
     this.#world.network.loseHost(node.host)
     node.kill(isAllowed ? kind : 'written')
     if (noteOf(node.disk) !== note) this.#lostNotes.set(node, node.bootCount)
@@ -250,9 +248,7 @@ export class Damage {
       return false
     }
     this.#noteLostTail(node, after)
-    this.#noteTornRoll(node, path, after)
     change(node.disk)
-    this.#noteBehindTornRolls()
     // Newer batches would push these out of memory in a busy cluster.
     node.components?.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
     world.trace.note('nemesis', `${kind}: ${node.host}:${path}${where}`)
@@ -267,26 +263,6 @@ export class Damage {
     for (const log of this.#logs.values()) {
       if (log.name !== METADATA_LOG)
         this.#undecidable.add(this.#copies.missing(log, disks), 'the only complete replica is away too long')
-    }
-  }
-
-  /** A closed segment that loses its end before its first sync is what a power failure leaves, so the log ends there. */
-  #noteTornRoll(node: SimNode, path: string, after: MemoryDisk): void {
-    const log = this.#logs.get(logOfSegment(path) ?? '')
-    const mark = path.replace(/(\d{20})\.log$/, (base) => `unsynced-segment-${Number.parseInt(base, 10)}`)
-    if (log === undefined || log.name === METADATA_LOG || mark === path || !after.exists(mark) || !after.exists(path))
-      return
-    const endOf = (disk: MemoryDisk) => [...intactBatches(disk.peek(path))].at(-1)?.nextOffset ?? 0
-    const end = endOf(node.disk)
-    if (endOf(after) < end) this.#tornRolls.push({ node, log, mark, end })
-  }
-
-  /** A running node commits more records behind such a segment. Only a later fault can leave it their only copy. */
-  #noteBehindTornRolls(): void {
-    this.#tornRolls = this.#tornRolls.filter(({ node, mark }) => node.disk.exists(mark))
-    for (const { log, end } of this.#tornRolls) {
-      const behind = log.records.filter(({ offset }) => offset >= end)
-      this.#undecidable.add(behind, 'damage looks like a torn roll')
     }
   }
 

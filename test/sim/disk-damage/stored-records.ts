@@ -87,6 +87,18 @@ export class Census {
     )
   }
 
+  /** Leaves out the records behind a closed segment that has lost its end before its first sync. A start ends the log there. */
+  beforeTornRoll(disk: MemoryDisk, log: string): Holds {
+    const holds = this.inLog(disk, log)
+    const paths = disk.paths().filter((path) => logOfSegment(path) === log && path.endsWith('.log'))
+    const bases = paths.sort().map((path) => Number(path.slice(-24, -4)))
+    const isTorn = (path: string, index: number) =>
+      disk.exists(`${DATA_DIR}/${log}/unsynced-segment-${bases[index]}`) &&
+      ([...intactBatches(disk.peek(path))].at(-1)?.nextOffset ?? 0) < bases[index + 1]!
+    const torn = paths.findIndex(isTorn)
+    return torn < 0 ? holds : (record) => record.offset < bases[torn + 1]! && holds(record)
+  }
+
   /** Also looks at the files of the log that were set aside. */
   anywhere(disk: MemoryDisk, log: string): Holds {
     const paths = disk.paths().filter((path) => path.includes(log) && !path.includes('-delete/'))
