@@ -28,7 +28,6 @@ export function readOrDamage(disk: Disk, path: string, maxBytes?: number): Buffe
  * cost no log directory. A block that has failed twice is not tried again while the file is open.
  */
 export class SalvagingFile extends ForwardingFile {
-  readonly #underlying: DiskFile
   readonly #badOfDisk: Set<string>
   readonly #maxBad: number
   #bad: Set<number> | undefined
@@ -38,11 +37,6 @@ export class SalvagingFile extends ForwardingFile {
     super(file)
     this.#maxBad = maxBad
     this.#badOfDisk = badOfDisk
-    this.#underlying = file.underlying
-  }
-
-  override get underlying(): DiskFile {
-    return this.#underlying
   }
 
   override read(position: number, into: Uint8Array): number {

@@ -1,6 +1,9 @@
+import { join, resolve } from 'node:path'
 import t from 'tap'
+import { DeferringDisk } from '../../../src/base/deferring-disk.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import { OpenFiles } from '../../../src/log/files/open-files.ts'
+import { ManualTime } from '../../../src/testing/manual-time.ts'
 import { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 
 t.test('a busy file stays open while many others are used once', async (t) => {
@@ -35,4 +38,19 @@ t.test('the end of a lease ignores a disk error from closing the file', async (t
   files.drop('/sent')
   release()
   t.equal(closes.calls.length, 1)
+})
+
+t.test('a file that was opened in a deferred directory notices the loss of its name once it is stored', async (t) => {
+  const [below, time, dir] = [new MemoryDisk(), new ManualTime(), resolve('/data/deferred')]
+  const path = join(dir, 'log')
+  const open = below.open.bind(below)
+  below.open = (...args) => Object.assign(open(...args), { hasLostName: (name: string) => !below.exists(name) })
+  below.makeDir(resolve('/data'))
+  const disk = new DeferringDisk(below, { clock: time, timers: time, mayDefer: () => true })
+  disk.makeDir(dir)
+  const files = new OpenFiles(disk)
+  files.use(path, (file) => file.write(0, [Buffer.alloc(100)]), true)
+  t.notOk(files.hasLostName(path))
+  below.remove(path)
+  t.ok(files.hasLostName(path))
 })
