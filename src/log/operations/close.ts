@@ -4,10 +4,8 @@ import type { LogState } from '../state/log-state.ts'
 /** Leaves the files of a log so that the next start needs no recovery. */
 export async function closeLog(log: LogState, flusher: Flusher): Promise<void> {
   if (log.isClosed) return
-  if (log.failure === undefined) {
-    log.guard(() => finish(log, flusher))
-    await flusher.flush(Number.POSITIVE_INFINITY)
-  }
+  log.guard(() => finish(log, flusher))
+  await flusher.flush(Number.POSITIVE_INFINITY)
   log.abandon()
 }
 

@@ -337,7 +337,7 @@ export class LogTruncator {
 
   #removeMarked(segment: Segment): void {
     const log = this.#log
-    if (log.isClosed || log.failure !== undefined) return
+    if (log.isClosed) return
     try {
       segment.movedTo(log.dir)
       segment.removeFiles()
