@@ -71,10 +71,6 @@ export class KeyOffsets {
     }
   }
 
-  get count(): number {
-    return this.#count
-  }
-
   /**
    * Stores `offset` as the newest offset of a key. The key is `bytes.subarray(start, end)`. Returns false if the table
    * is full, even if it already contains the key.

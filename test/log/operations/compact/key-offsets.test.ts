@@ -29,7 +29,6 @@ t.test(
   async (t) => {
     const keys = new KeyOffsets({ records: 1000, maxBytes: 24 * 100, loadFactor: 0.9 }, SECRET)
     for (let i = 0; i < 90; i++) t.ok(keys.set(i, Buffer.from(`key ${i}`)))
-    t.equal(keys.count, 90)
     t.notOk(keys.set(90, Buffer.from('another')))
     for (let i = 0; i < 90; i++) t.equal(keys.get(Buffer.from(`key ${i}`)), i)
     t.equal(keys.get(Buffer.from('another')), -1)
@@ -37,12 +36,16 @@ t.test(
 )
 
 t.test("if the same key is added twice, the cleaner's offset map keeps only the second offset", async (t) => {
-  const keys = new KeyOffsets({ records: 3, maxBytes: 1_000_000, loadFactor: 0.9 }, SECRET)
+  const keys = new KeyOffsets({ records: 3, maxBytes: 24 * 4, loadFactor: 0.9 }, SECRET)
   keys.set(0, Buffer.from('a'))
   keys.set(1, Buffer.from('b'))
   keys.set(2, Buffer.from('a'))
   t.equal(keys.get(Buffer.from('a')), 2)
-  t.equal(keys.count, 2)
+  t.same(
+    [keys.set(3, Buffer.from('c')), keys.set(4, Buffer.from('d'))],
+    [true, false],
+    'the key has one of three slots',
+  )
 })
 
 t.test("the cleaner's key table can tell when all records in an offset range have been superseded", async (t) => {
