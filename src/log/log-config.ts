@@ -9,10 +9,7 @@ import {
   list,
   long,
 } from '../base/config.ts'
-import { topicConfig } from './topic-config.ts'
-
-const MINUTE_MS = 60_000
-const DAY_MS = 24 * 60 * MINUTE_MS
+import { DAY_MS, MINUTE_MS, topicConfig } from './topic-config.ts'
 
 const notZero = (value: number) => (value === 0 ? 'expected at least 1, or -1 for no limit' : undefined)
 const atLeast = (least: number) => (value: number) => (value < least ? `expected at least ${least}` : undefined)

@@ -1,8 +1,8 @@
 import { boolean, type ConfigOf, configTable, double, enumeration, int, LONG_MAX, list, long } from '../base/config.ts'
 
-const MINUTE_MS = 60_000
+export const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
-const DAY_MS = 24 * HOUR_MS
+export const DAY_MS = 24 * HOUR_MS
 const MIN_SEGMENT_BYTES = 1024 * 1024
 /** Largest array size that every JVM supports. */
 const MAX_ARRAY_BYTES = 2 ** 31 - 9

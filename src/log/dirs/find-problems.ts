@@ -27,6 +27,7 @@ import {
   TXN_INDEX_SUFFIX,
 } from '../file-names.ts'
 import { eachBatch, runSync } from '../files/disk-reader.ts'
+import { listFiles, runAtOnce } from '../files/disk-work.ts'
 import { OFFSET_ENTRY_BYTES } from '../segment/indexes/offset-index.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { LogEnvironment } from '../shared/environment.ts'
@@ -134,12 +135,7 @@ export function* findSharedProblems(disk: Disk, dir: string): Generator<Problem>
   }
 }
 
-const filesIn = (disk: Disk, dir: string): string[] =>
-  disk
-    .list(dir)
-    .filter(({ isDirectory }) => !isDirectory)
-    .map(({ name }) => name)
-    .sort()
+const filesIn = (disk: Disk, dir: string): string[] => runAtOnce(listFiles(disk, dir)).sort()
 
 const unreadable = (error: unknown): string => `it cannot be read: ${asDiskError(error).message}`
 

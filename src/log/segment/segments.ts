@@ -89,17 +89,13 @@ export class Segments {
   /** Removes the given segments, which must be consecutive, from this list. */
   remove(segments: readonly Segment[]): void {
     this.#withAborts = undefined
-    if (segments.length === 0) return
-    this.changes.note('removal')
-    const first = this.#segments.indexOf(segments[0]!)
-    assert(first >= 0, 'the removed segments are not in the log')
-    this.#segments.splice(first, segments.length)
+    if (segments.length > 0) this.replace(segments)
   }
 
   /** Replaces several adjacent segments with others. */
   replace(old: readonly Segment[], ...segments: Segment[]): void {
     const first = this.#segments.indexOf(old[0]!)
-    assert(first >= 0, 'the replaced segments are not in the log')
+    assert(first >= 0, 'the removed segments are not in the log')
     this.#withAborts = undefined
     this.changes.note('removal')
     this.#segments.splice(first, old.length, ...segments)

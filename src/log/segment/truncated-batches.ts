@@ -37,10 +37,6 @@ export class TruncatedBatches {
     return this.#file.exists || this.#ranges.length > 0
   }
 
-  overlaps(start: number, end: number): boolean {
-    return this.#ranges.some(({ from, to }) => from < end && start < to)
-  }
-
   has(batch: BatchView): boolean {
     return this.#ranges.some((range) => range.epoch === batch.partitionLeaderEpoch && holds(range, batch))
   }
@@ -86,7 +82,7 @@ export class TruncatedBatches {
 
   /** Call it before a batch is appended. A later leader may bring replaced batches back, which no crash may forget. */
   beforeAppend(batch: BatchView, logEndOffset: number): void {
-    if (this.#ranges.length === 0 || !this.overlaps(batch.baseOffset, batch.nextOffset)) return
+    if (this.#ranges.length === 0 || !this.#ranges.some((range) => holds(range, batch))) return
     const before = this.#ranges
     const isOwn = ({ epoch }: TruncatedRange) => epoch === batch.partitionLeaderEpoch
     // What followed a replaced batch is replaced with it, and so is what lay in a gap before this batch.

@@ -167,9 +167,8 @@ export class Repair {
 
   /** Scans the segments that begin below `offset`, so that the log knows all their damage. */
   async examineBelow(offset: number): Promise<void> {
-    const { log, examiner } = this.#parts
-    for (const segment of log.segments.all.filter(({ baseOffset }) => baseOffset < offset))
-      await examiner.examine(segment)
+    const { all } = this.#parts.log.segments
+    for (const segment of all.filter(({ baseOffset }) => baseOffset < offset)) await this.examine(segment)
   }
 
   /** Lists the gaps that may be the work of compaction as legal, and as unchecked unless another replica has them too. */

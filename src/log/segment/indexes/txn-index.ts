@@ -256,11 +256,7 @@ export function encodeTxnIndex(entries: readonly AbortedTxn[]): Buffer {
   return bytes
 }
 
-export function decodeTxnIndex(bytes: Buffer): AbortedTxn[] {
-  const entries: AbortedTxn[] = []
-  for (let at = 0; at + TXN_ENTRY_BYTES <= bytes.length; at += TXN_ENTRY_BYTES) entries.push(decode(bytes, at))
-  return entries
-}
+export const decodeTxnIndex = (bytes: Buffer): AbortedTxn[] => [...abortsFrom(bytes, Number.NEGATIVE_INFINITY)]
 
 /** Yields the entries of an index file whose abort markers are at or above `offset`. */
 export function* abortsFrom(bytes: Buffer, offset: number): Generator<AbortedTxn, void, undefined> {
