@@ -86,7 +86,9 @@ export class OpenFiles {
       if (isReleased) return
       isReleased = true
       if (--open.leases === 0) this.#leasedFiles--
-      this.#leaveQuietly(open)
+      // If this causes the file to be closed, any error from closing is ignored: the descriptor is freed anyway, and
+      // there is no caller to report the error to.
+      unlessFailed(undefined, () => this.#leave(open))
     }
     return { file: open.file, release }
   }
@@ -129,9 +131,8 @@ export class OpenFiles {
   }
 
   #open(path: string, create: boolean): SalvagingFile {
-    const logDir = dirname(dirname(path))
-    if (!this.#badBlocksByLogDir.has(logDir)) this.#badBlocksByLogDir.set(logDir, new Set())
-    return new SalvagingFile(this.#disk.open(path, { create }), this.#badBlocksByLogDir.get(logDir))
+    const badBlocks = this.#badBlocksByLogDir.getOrInsertComputed(dirname(dirname(path)), () => new Set())
+    return new SalvagingFile(this.#disk.open(path, { create }), badBlocks)
   }
 
   #leave(open: OpenFile): void {
@@ -139,20 +140,9 @@ export class OpenFiles {
     if (open.dropped && open.users === 0) open.file.close()
   }
 
-  /**
-   * Releases a reference to the file. If this causes the file to be closed, any error from closing is ignored: the
-   * descriptor is freed anyway, and there is no caller to report the error to.
-   */
-  #leaveQuietly(open: OpenFile): void {
-    unlessFailed(undefined, () => this.#leave(open))
-  }
-
   #makeRoom(): void {
     if (this.#files.size < this.#limit) return
-    for (const [path, open] of this.#files) {
-      if (open.users > 0) continue
-      this.drop(path)
-      return
-    }
+    const [unused] = this.#files.entries().find(([, { users }]) => users === 0) ?? []
+    if (unused !== undefined) this.drop(unused)
   }
 }

@@ -423,9 +423,7 @@ export class Segment {
    * batch, or -1 if there is none.
    */
   firstTimestamp(): number {
-    if (this.#firstTimestamp === undefined && this.writtenBytes > 0) {
-      this.#firstTimestamp = this.firstBatch()?.maxTimestamp ?? -1
-    }
+    if (this.writtenBytes > 0) this.#firstTimestamp ??= this.firstBatch()?.maxTimestamp ?? -1
     return this.#firstTimestamp ?? -1
   }
 

@@ -74,8 +74,7 @@ export class PeerQuestions {
 function firstOf(waiting: ReadonlySet<Waiting>, limit: number): Waiting[] {
   const byKey = new Map<string, Waiting>()
   for (const each of waiting) {
-    const { key } = each.question.partition
-    if (!byKey.has(key)) byKey.set(key, each)
+    byKey.getOrInsert(each.question.partition.key, each)
     if (byKey.size === limit) break
   }
   return [...byKey.values()]

@@ -60,9 +60,7 @@ export class TransactionTracker {
   #advanceTo(offset: number): void {
     this.#readUpTo(offset)
     for (let next = this.#later[this.#next]; next !== undefined && next.firstOffset <= offset;) {
-      if (!this.#aborted.has(next.producerId)) {
-        this.#aborted.set(next.producerId, { transaction: next, hasBatches: false })
-      }
+      this.#aborted.getOrInsert(next.producerId, { transaction: next, hasBatches: false })
       next = this.#later[++this.#next]
     }
   }

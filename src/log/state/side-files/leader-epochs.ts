@@ -95,8 +95,7 @@ export class LeaderEpochs {
    * begin there.
    */
   truncateStart(startOffset: number): void {
-    const behind = this.#entries.findIndex((entry) => entry.startOffset > startOffset)
-    const inForce = (behind < 0 ? this.#entries.length : behind) - 1
+    const inForce = this.#entries.findLastIndex((entry) => entry.startOffset <= startOffset)
     const first = this.#entries[inForce]
     if (first === undefined || (inForce === 0 && first.startOffset === startOffset)) return
     this.#replace([{ epoch: first.epoch, startOffset }, ...this.#entries.slice(inForce + 1)])
