@@ -110,8 +110,6 @@ export function ensureNoneMissing(disk: Disk, dirs: readonly string[], storageAr
   )
 }
 
-const isOnline = (dir: LogDir | UnopenedDir): dir is LogDir => dir.isOnline
-
 /**
  * Manages a node's log directories: checks that they belong to this node and cluster, tracks which directories have
  * failed, and chooses the directory for each new replica.
@@ -135,7 +133,7 @@ export class LogDirs {
   }
 
   get online(): LogDir[] {
-    return this.#dirs.filter(isOnline)
+    return this.#dirs.filter((dir): dir is LogDir => dir.isOnline)
   }
 
   /** Whether the former process has shut down cleanly. */
@@ -315,7 +313,7 @@ export class LogDirs {
    */
   fail(at: string, error: DiskError): LogDir | undefined {
     const dir = this.#dirs.find(({ path: own }) => at === own || at.startsWith(own + path.sep))
-    if (dir === undefined || !isOnline(dir)) return undefined
+    if (!dir?.isOnline) return undefined
     dir.failure = error
     this.#failure = error
     const { code, message: reason } = error

@@ -73,9 +73,7 @@ export class LogMoves {
     this.#host.table.current.set(name, future)
     this.#host.table.forgetCounts()
     this.#host.retired.removeLater(current.dir, current)
-    void this.#host.checkpoints.write('recoveryPoint')
-    void this.#host.checkpoints.write('logStart')
-    void this.#host.checkpoints.write('compaction')
+    for (const kind of ['recoveryPoint', 'logStart', 'compaction'] as const) void this.#host.checkpoints.write(kind)
     return future
   }
 

@@ -1,5 +1,5 @@
 import type { Offsets } from '../../../protocol/offsets.ts'
-import { unlessFailed, withFile } from '../../base/disk.ts'
+import { type DiskFile, unlessFailed, withFile } from '../../base/disk.ts'
 import { fileIn } from '../../base/file-in.ts'
 import { silentLogger } from '../../base/logger.ts'
 import { LOG_SUFFIX, PARTITION_METADATA_FILE, parseDirName, segmentFile, type TopicPartition } from '../file-names.ts'
@@ -57,19 +57,16 @@ export class StrayLogs {
   /** Reads the last segment. */
   endOf({ dir, bases }: Stray): { offset: number; epoch: number } {
     const end = { offset: bases.at(-1)!, epoch: -1 }
-    unlessFailed(undefined, () => {
-      withFile(
-        this.#host.environment.disk.open(segmentFile(dir, end.offset, LOG_SUFFIX), { readOnly: true }),
-        (file) => {
-          const reading = eachBatch(0, file.size(), (batch) => {
-            if (!batch.verifyCrc()) return false
-            Object.assign(end, { offset: batch.nextOffset, epoch: batch.partitionLeaderEpoch })
-            return true
-          })
-          runSync(file, reading)
-        },
-      )
-    })
+    const read = (file: DiskFile): void => {
+      const reading = eachBatch(0, file.size(), (batch) => {
+        if (!batch.verifyCrc()) return false
+        Object.assign(end, { offset: batch.nextOffset, epoch: batch.partitionLeaderEpoch })
+        return true
+      })
+      runSync(file, reading)
+    }
+    const last = segmentFile(dir, end.offset, LOG_SUFFIX)
+    unlessFailed(undefined, () => withFile(this.#host.environment.disk.open(last, { readOnly: true }), read))
     return end
   }
 

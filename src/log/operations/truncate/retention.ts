@@ -113,13 +113,11 @@ export class Retention {
 
   /** Returns undefined until the segment's batch headers have been read. */
   #newestMs(segment: Segment): number | undefined {
-    return this.#needsReading(segment) ? undefined : newestTimestampMs(this.#log.segments, segment)
-  }
-
-  /** A full disk cannot wait for that read. */
-  #needsReading(segment: Segment): boolean {
-    if (this.#log.environment.volumes.of(this.#log.dir)?.isFull) return false
-    return !segment.damage.hasOffsets && hasDoubtfulAge(segment) && !this.#isExpired(segment.modifiedMs)
+    const { environment, dir, segments } = this.#log
+    // A full disk cannot wait for that read.
+    const mayWait = !environment.volumes.of(dir)?.isFull && !segment.damage.hasOffsets
+    if (mayWait && hasDoubtfulAge(segment) && !this.#isExpired(segment.modifiedMs)) return undefined
+    return newestTimestampMs(segments, segment)
   }
 
   #isExpired(timestampMs: number): boolean {

@@ -334,8 +334,7 @@ export class ProducerState {
   onHighWatermark(highWatermark: number): void {
     this.#undo.forgetBelow(highWatermark)
     for (const [firstOffset, lastOffset] of this.#unreplicated) {
-      if (lastOffset >= highWatermark) continue
-      this.#unreplicated.delete(firstOffset)
+      if (lastOffset < highWatermark) this.#unreplicated.delete(firstOffset)
     }
   }
 
