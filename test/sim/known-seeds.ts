@@ -27,6 +27,7 @@ export const KNOWN = {
       'runs with many quiet partitions',
       'starts after another program',
       'failed writes',
+      'compactions that let tombstones expire',
       'misdirected names',
       'deaths of a codec thread',
       'checks on a codec thread beside an abort',

@@ -10,6 +10,7 @@ import { PartitionChecker } from './checkers/partition-checker.ts'
 import { PlacementChecker } from './checkers/placement-checker.ts'
 import { QuorumChecker } from './checkers/quorum-checker.ts'
 import { RecoveryChecker } from './checkers/recovery-checker.ts'
+import { TombstoneChecker } from './checkers/tombstone-checker.ts'
 import { CLEANUP_TOPICS } from './cleanup.ts'
 import { addNodes, type ClusterPlan, planCluster } from './cluster.ts'
 import { diskCrashTopics } from './disk-crashes.ts'
@@ -144,6 +145,7 @@ async function runFaults(world: World, options: SimulationOptions, profile: Prof
     new CoordinatorChecker(world),
     new DeadlineChecker(world),
     new ElectionChecker(world),
+    new TombstoneChecker(world),
   )
   const topics = planTopics(random, plan)
   if (hasQuietTopic(seed) && !isLight && !diskCrashes)
