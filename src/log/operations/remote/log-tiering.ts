@@ -11,7 +11,7 @@ import type { FetchSlice, FoundRecord, ReadOptions } from '../read/log-read.ts'
 import type { RemoteLogs } from './remote-logs.ts'
 import { type RemoteHistory, saveRangeAhead } from './remote-part.ts'
 
-/** Connects one log to tiered storage (KIP-405). The first seven methods ask `RemoteLogs`, which describes them. */
+/** Connects one log to tiered storage (KIP-405). The first eight methods ask `RemoteLogs`, which describes them. */
 export class LogTiering {
   readonly #owner: Log
   readonly #remote: () => RemoteLogs

@@ -249,6 +249,8 @@ export class ProducerState {
     this.#untrackedMarkersEnd = other.#untrackedMarkersEnd
     this.#hashCapacity = Math.max(this.#hashCapacity, other.#hashCapacity)
     this.isPartial = other.isPartial
+    this.unlistedTo = other.unlistedTo
+    this.#unknownAt = other.#unknownAt
     this.#memory?.adopted(this)
   }
 

@@ -39,6 +39,15 @@ t.test('a restored first snapshot brings back a transaction that is still open',
   t.equal(w.reopenUnclean().producers.firstUnstableOffset, 1)
 })
 
+t.test('a truncation to the local start writes no empty snapshot in place of the lost one', async (t) => {
+  const w = await threeSegments(TIERED)
+  w.log.tiering.offloadBelow(3)
+  w.log.producers.snapshots.remove(3)
+  await w.reopenClean()
+  w.log.truncateAtOnce({ kind: 'cut', to: 3 }, {})
+  t.same([w.log.tiering.lacksFirstSnapshot, w.log.producers.snapshots.offsets], [true, []])
+})
+
 t.test('a broker without a store counts no local record as uploaded', async (t) => {
   const { log } = await threeSegments(TIERED)
   log.tiering.offloadBelow(3)

@@ -134,6 +134,12 @@ t.test('without the file, a retry is found in the log, also across a roll and a 
   )
 })
 
+t.test('that search also follows a truncation that loads such a snapshot', async (t) => {
+  const w = await withoutFiles(sent(0), sent(1), 'roll', batch(), batch())
+  w.log.truncateAtOnce({ kind: 'cut', to: 3 }, {})
+  t.match(w.append(sent(0)), { firstOffset: 0, duplicate: true })
+})
+
 t.test('after an accepted loss and a restart, only the retries of intact batches are duplicates', async (t) => {
   for (const hasFiles of [true, false]) {
     const w = new LogWorld()
