@@ -36,6 +36,7 @@ export function testClock(view: ClusterView, warnings: Pick<Logger, 'warn'>, tim
       const nowMs = time.wallMs()
       const ofLogs = await settle(view, () => expiringTransaction(view, nowMs) ?? staleHighWatermark(view))
       for (const left of [ofIsrs, ofLogs]) if (left) warnings.warn(`the clock has advanced, but ${left}`)
+      shareHighWatermarks(view)
       await view.despiteKills(() => Promise.all(view.nodes().map(cleanLogs)))
       // Tombstones begin to expire only when all replicas have compacted.
       await view.despiteKills(() => Promise.all(view.nodes().map(({ logs }) => logs.cleaner.compactNow())))
@@ -89,6 +90,24 @@ function staleHighWatermark(view: ClusterView): string | undefined {
     .flatMap(({ replicas }) => [...replicas.partitions()])
     .find((one) => one.isLeader && !one.knowsLatest && one.hasEnoughInSync)
   return stale && `the new leader of ${stale.topic}-${stale.index} does not know its high watermark`
+}
+
+/**
+ * Followers learn a high watermark only with their next Fetch response, which takes up to replica.fetch.wait.max.ms.
+ * Until then they cannot compact the newest records, and the leader would keep the tombstones among them (ADR 48).
+ */
+function shareHighWatermarks(view: ClusterView): void {
+  const connected = new Map(view.connectedBrokers.map(({ nodeId, replicas }) => [nodeId, replicas]))
+  for (const [nodeId, replicas] of connected) {
+    if (replicas.fetchers?.isStalled) continue
+    for (const follower of replicas.partitions()) {
+      const { topic, index, log } = follower
+      const leader = connected.get(follower.leader)?.partition(topic, index)
+      if (!isCompacted(log.config) || log.isClosed || !leader?.isLeader || !leader.isr.includes(nodeId)) continue
+      const isBehind = leader.leaderEpoch === follower.leaderEpoch && follower.highWatermark < leader.highWatermark
+      if (isBehind && follower.applyLeaderOffsets(leader.highWatermark, log.logStartOffset)) replicas.changed(follower)
+    }
+  }
 }
 
 /** Resolves with what is still missing at the time limit, and with the nodes that may be the cause. */
