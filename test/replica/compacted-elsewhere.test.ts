@@ -121,3 +121,16 @@ t.test('no broker waits for a program that does not tell how far it has compacte
   for (let round = 0; round < 2; round++) await compactAfter(RETENTION_MS, [1])
   t.equal(leftOn(1), '')
 })
+
+t.test('a broker stops asking about a log that it cannot compact again', async (t) => {
+  const { c, compact } = await withTombstone(BACKOFF_MS)
+  await compact([1])
+  c.setConfig(RESOURCE.TOPIC, 't', 'cleanup.policy', 'delete')
+  let questions = 0
+  c.node(1).onFetch = (request) => {
+    questions++
+    return request
+  }
+  await c.run(3 * BACKOFF_MS)
+  t.equal(questions, 0)
+})

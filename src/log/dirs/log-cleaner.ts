@@ -133,7 +133,8 @@ export class LogCleaner {
 
   /** Compacts the small logs again whose tombstones have waited for replicas that have since caught up (ADR 48). */
   async #compactWithheld(): Promise<void> {
-    const waits = (log: Log) => log.compaction.withheldTo !== undefined && log.sizeBytes <= MAX_AGAIN_BYTES
+    const waits = (log: Log) =>
+      log.compaction.withheldTo !== undefined && log.sizeBytes <= MAX_AGAIN_BYTES && this.#planToRun(log, true)
     const logs = this.#host.table.every().filter(waits).toArray()
     const offsets = await Promise.all(logs.map(({ compaction }) => compaction.compactedElsewhere()))
     for (const [index, log] of logs.entries())
