@@ -67,6 +67,7 @@ export const KNOWN = {
     reaches: [
       'restores that use a leader epoch again',
       'runs with a lagging cleaner',
+      'runs whose cleaners wait for no replica',
       'outdated: segment-gap-checkpoint',
       'outdated: leader-epoch-checkpoint',
     ],

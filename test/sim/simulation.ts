@@ -19,6 +19,7 @@ import { forbidAlarms } from './false-alarms.ts'
 import { FaultScriptRunner } from './fault-script-runner.ts'
 import type { History } from './history.ts'
 import { LibrdkafkaProducer } from './librdkafka-producer.ts'
+import { compactAlone } from './lone-cleaners.ts'
 import { MixedWorkload } from './mixed/mixed-workload.ts'
 import { Nemesis } from './nemesis.ts'
 import { finished, until } from './phases.ts'
@@ -145,8 +146,9 @@ async function runFaults(world: World, options: SimulationOptions, profile: Prof
     new CoordinatorChecker(world),
     new DeadlineChecker(world),
     new ElectionChecker(world),
-    new TombstoneChecker(world),
   )
+  if (cleanup && world.hasLoneCleaners) compactAlone(world)
+  else world.checkers.push(new TombstoneChecker(world))
   const topics = planTopics(random, plan)
   if (hasQuietTopic(seed) && !isLight && !diskCrashes)
     topics.push({ ...topics[0]!, name: QUIET.name, partitions: QUIET.partitions })

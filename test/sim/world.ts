@@ -67,6 +67,8 @@ export class World {
   readonly traits: Traits
   /** In a third of the seeds, the ids of each connection wrap within its first 20 requests. */
   readonly firstCorrelationId: number
+  /** See lone-cleaners.ts. */
+  readonly hasLoneCleaners: boolean
   readonly network: MemoryNetwork
   readonly bucket = new MemoryBucket()
   readonly trace: Trace
@@ -126,6 +128,7 @@ export class World {
       : {}
     this.traits = hasTraits ? drawTraits(this.random.fork(), apart) : NO_TRAITS
     this.firstCorrelationId = seed % 3 === 0 ? 2 ** 31 - 1 - (seed % 20) : 0
+    this.hasLoneCleaners = seed % 2 === 1
     this.#latency = this.random.fork()
     this.trace = new Trace(() => this.time.monotonicMs(), { keepAll })
     this.network = new MemoryNetwork({

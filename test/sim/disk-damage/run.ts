@@ -1,7 +1,9 @@
 import type { Profile } from '../../../src/node/config/profiles.ts'
+import { isCompacted } from '../cleanup.ts'
 import { addNodes } from '../cluster.ts'
 import { forbidAlarms } from '../false-alarms.ts'
 import type { History } from '../history.ts'
+import { compactAll, compactAlone } from '../lone-cleaners.ts'
 import { finished, finishedWithStalls, until } from '../phases.ts'
 import { findUnhealthy } from '../progress.ts'
 import type { SimNode } from '../sim-node.ts'
@@ -61,6 +63,7 @@ class DamageRun {
     const plan = planDamage(world, profile)
     addNodes(world, plan)
     world.trace.note('simulation', 'plan', { isDynamic: plan.isDynamic, hasTransactions: plan.hasTransactions })
+    if (world.hasLoneCleaners && plan.topics.some(({ name }) => isCompacted(name))) compactAlone(world)
     this.#world = world
     this.#undecidable = new Undecidable(world)
     this.#commits = new CommitChecker(world, this.#undecidable)
@@ -150,6 +153,7 @@ class DamageRun {
       return unhealthy.length > 0 ? unhealthy : findOpenTransactions(world)
     })
     await this.#heal()
+    if (world.hasLoneCleaners) await compactAll(world)
     await this.#attend('verification', () => this.clients.verify())
     if (this.#undecidable.hasHappened) await this.#aftermath()
     this.#copies.checkAll()
