@@ -61,7 +61,7 @@ export const KNOWN = {
       'a hand-over reported damage on a healthy log': [10020266],
       'a search by time found nothing during a change of leader': [10040417],
       'a checker blamed a node for an injected fault': [
-        9830112, 9910048, 9910491, 9940090, 9940203, 9940234, 9940571, 9950184, 10041293,
+        9830112, 9910048, 9910491, 9940090, 9940203, 9940234, 9940571, 9950184, 10041293, 15641481,
       ],
     },
     reaches: [

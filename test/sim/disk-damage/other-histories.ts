@@ -34,7 +34,7 @@ export const VALID_BATCH_INCIDENTS: Readonly<Record<string, (scene: Scene, log: 
     const has = (batch: BatchView): boolean =>
       recordsOf(batch).length === 0 &&
       givenUp.some(({ start, end }) => start < batch.nextOffset && batch.nextOffset <= end)
-    log.injected = { kind: 'an empty batch of accept-loss --force', has }
+    log.injected = { kind: 'an empty batch of accept-loss --force', has, offsets: givenUp }
     return acceptLossEarly(scene, { force: true, givenUp })
   },
 }

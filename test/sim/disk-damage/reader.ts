@@ -100,6 +100,14 @@ export class Reader {
         this.#world.count(`legal: a reader got ${injected.kind} before the next round`)
         return
       }
+      if (
+        injected?.offsets?.some(
+          ({ start, end }) => start <= this.position && this.position < end && end === batch.baseOffset,
+        )
+      ) {
+        this.#world.count(`legal: a reader was led past ${injected.kind} before the next round`)
+        return
+      }
       at = batch.end
       const isAborted = aborted.has(batch)
       for (const record of recordsOf(batch)) if (record.offset >= this.position) this.#take(record, isAborted, host)

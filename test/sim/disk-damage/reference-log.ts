@@ -9,6 +9,8 @@ import { METADATA_LOG, type StoredRecord } from './stored-records.ts'
 export interface InjectedBatches {
   readonly kind: string
   has(batch: BatchView): boolean
+  /** The offsets of those that are empty. A broker leaves out such a batch if the response would have nothing else. */
+  readonly offsets?: readonly Offsets[]
 }
 
 /** The committed records of one log, kept out of reach of any damage. */
