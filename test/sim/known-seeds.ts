@@ -53,7 +53,7 @@ export const KNOWN = {
       'a consumer missed a tombstone after a change of leader': [15606244],
       'two replicas that doubted the same gap waited for each other': [15603525],
       'a scan changed the leader epoch of an intact batch': [15603269],
-      'a raised base offset behind damage won an election': [15603885],
+      'a raised base offset behind damage won an election': [15603885, 15641781],
       'a follower kept a compacted batch of another history': [9990269],
       'a truncated batch passed as intact': [10000413, 15601658],
       'the retry of the batch before an accepted loss was refused': [15601451],

@@ -44,6 +44,8 @@ export type BatchVisitor = (batch: BatchView, position: number, following: Batch
 const SEARCH_WINDOW_BYTES = 1024 * 1024
 /** How often a search verifies bytes that only look like a batch. Each try may read the rest of the file. */
 const MAX_FALSE_HEADERS = 256
+/** Each record has its own offset delta, so even compressed batches hold fewer, unless they have gaps. */
+const MAX_OFFSETS_PER_BYTE = 8
 
 /** Verifies every batch of a segment file, and continues behind damage. `visit` must not keep a batch. */
 export function* scanSegment(bounds: ScanBounds, visit: BatchVisitor = () => {}): Reading<Scan> {
@@ -148,7 +150,8 @@ class OffsetOrder implements BatchSink {
   finish(): Scan {
     const last = this.#pending
     const ends = [{ position: this.#endPosition, offset: this.#endOffset }, this.#brokenEnd]
-    const expected = ends.find((end) => end?.position === last?.position)?.offset ?? Number.POSITIVE_INFINITY
+    const highest = this.#endOffset + MAX_OFFSETS_PER_BYTE * ((last?.position ?? 0) - this.#endPosition)
+    const expected = ends.find((end) => end?.position === last?.position)?.offset ?? highest
     const isOnlyGap = last !== undefined && last.batch.baseOffset > expected && !this.#hasGaps
     if (!isOnlyGap || (this.#bounds.acceptsLastGap?.(expected, last.batch) ?? true))
       this.#confirm(undefined, this.#bounds.sizeBytes)

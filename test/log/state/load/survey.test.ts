@@ -326,6 +326,7 @@ t.test('the header of a damaged batch exposes a raised base offset of the last b
   const cases: [name: string, flips: number[], end: number][] = [
     ['records, and the last base offset', [190, 204], 5],
     ['records only', [190], 7],
+    ['the header, and the last base offset by more than its bytes can hold', [116, 205], 5],
     ['the last offset delta', [126], 7],
     ['the count of records', [160], 7],
     ['records and their base offset', [107, 190], 7],
