@@ -90,7 +90,7 @@ export class FirstBatchGuard {
     const batch = idempotentBatch(entry.records)
     if (batch === undefined || entry.topic.length > MAX_NAME_LENGTH) return
     const partition = this.#options.find(entry)
-    if (typeof partition !== 'number' && partition.log.producers.knows(batch.producerId)) return
+    if (typeof partition !== 'number' && partition.log.producers.knowsSequence(batch.producerId)) return
     const nowMs = this.#options.clock.monotonicMs()
     this.#expire(nowMs)
     const key = this.#keyOf(sender, entry, batch)
@@ -116,7 +116,7 @@ export class FirstBatchGuard {
   judge(sender: Sender, entry: ProduceEntry, partition: Partition): Verdict | undefined {
     if (this.#series.size === 0 && this.#fullMs === NEVER) return undefined
     const batch = idempotentBatch(entry.records)
-    if (batch === undefined || partition.log.producers.knows(batch.producerId)) return undefined
+    if (batch === undefined || partition.log.producers.knowsSequence(batch.producerId)) return undefined
     const key = this.#keyOf(sender, entry, batch)
     const series = this.#series.get(key)
     const mayOvertake =

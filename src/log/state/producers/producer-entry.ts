@@ -40,6 +40,8 @@ export class ProducerEntry {
   writtenMs = 0
   /** First offset of the open transaction; undefined if there is none. */
   txnFirstOffset: number | undefined
+  /** True if the log has only a marker of this epoch, and may have begun behind the batches before it. */
+  lacksSequence = false
 
   constructor(producerId: number) {
     this.producerId = producerId
@@ -58,6 +60,7 @@ export class ProducerEntry {
     this.lastTimestamp = other.lastTimestamp
     this.writtenMs = other.writtenMs
     this.txnFirstOffset = other.txnFirstOffset
+    this.lacksSequence = other.lacksSequence
   }
 
   get lastSequence(): number {
@@ -72,6 +75,7 @@ export class ProducerEntry {
     if (epoch === this.epoch) return
     this.batches = []
     this.epoch = epoch
+    this.lacksSequence = false
   }
 
   add(epoch: number, batch: ProducerBatch): void {
@@ -81,6 +85,7 @@ export class ProducerEntry {
     if (this.batches.length === 0) this.batches = [batch]
     else this.batches.push(batch)
     this.lastTimestamp = batch.timestamp
+    this.lacksSequence = false
   }
 
   /**

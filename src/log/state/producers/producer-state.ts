@@ -105,6 +105,10 @@ export class ProducerState {
     return this.#producers.has(producerId)
   }
 
+  knowsSequence(producerId: number): boolean {
+    return this.#producers.get(producerId)?.lacksSequence === false
+  }
+
   /** Returns the earlier batch of which this batch is a duplicate, or undefined if there is none. */
   findDuplicate(batch: BatchView): ProducerBatch | undefined {
     return this.#producers
@@ -138,7 +142,7 @@ export class ProducerState {
   #checkPending(entry: ProducerEntry | undefined, batch: BatchView): void {
     const pending = this.verifications.get(batch.producerId)
     if (pending === undefined) return
-    const isUnknown = entry === undefined || entry.epoch === NO_PRODUCER_EPOCH
+    const isUnknown = entry === undefined || entry.epoch === NO_PRODUCER_EPOCH || entry.lacksSequence
     const least = pending.supportsEpochBump && isUnknown ? 0 : pending.lowestSequence
     if (batch.baseSequence > least) {
       throw new ProtocolError(
@@ -282,7 +286,9 @@ export class ProducerState {
     const marker = record ? parseMarker(record) : null
     if (marker === null) return undefined
     this.verifications.finish(batch.producerId)
+    const isNew = entry.epoch === NO_PRODUCER_EPOCH
     entry.moveToEpoch(batch.producerEpoch)
+    if (isNew) entry.lacksSequence = this.#segments.first.baseOffset > 0
     entry.coordinatorEpoch = marker.coordinatorEpoch
     entry.lastTimestamp = batch.maxTimestamp
     const firstOffset = entry.txnFirstOffset
@@ -494,6 +500,9 @@ export class ProducerState {
       entry.epoch = row.epoch
       const last = { lastSequence, lastOffset, offsetDelta, timestamp }
       if (lastOffset >= 0) entry.batches = earlier?.get(row.producerId)?.concat(last) ?? [last]
+      else
+        entry.lacksSequence =
+          row.coordinatorEpoch >= 0 && txnFirstOffset === undefined && this.#segments.first.baseOffset > 0
       entry.lastTimestamp = timestamp
       entry.coordinatorEpoch = row.coordinatorEpoch
       entry.txnFirstOffset = txnFirstOffset
@@ -513,7 +522,7 @@ const oldestFirst = (one: ProducerEntry, other: ProducerEntry): number =>
  */
 function checkSequence(entry: ProducerEntry, batch: BatchView): void {
   const first = batch.baseSequence
-  if (entry.epoch === NO_PRODUCER_EPOCH) return
+  if (entry.epoch === NO_PRODUCER_EPOCH || (entry.lacksSequence && batch.producerEpoch === entry.epoch)) return
   const last = batch.producerEpoch === entry.epoch ? entry.lastSequence : -1
   if (first === last + 1 || (first === 0 && last === MAX_SEQUENCE)) return
   throw new ProtocolError(

@@ -6,6 +6,7 @@ import { decodeProducerSnapshot } from '../../../../protocol/checkpoint/producer
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { BatchField, BatchView } from '../../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../../protocol/records/build.ts'
+import { buildMarker } from '../../../../protocol/records/control.ts'
 import { segmentFile } from '../../../../src/log/file-names.ts'
 import { acceptLoss } from '../../../../src/log/operations/repair/accept-loss.ts'
 import { batch, DIR, denyReads, failOn, flipBit, LogWorld, NOW_MS } from '../../world.ts'
@@ -161,6 +162,30 @@ t.test('after an accepted loss and a restart, only the retries of intact batches
     if (hasFiles) t.equal(w.append(sent(2)).firstOffset, 5)
     else t.throws(() => w.append(sent(2)), OUT_OF_ORDER)
   }
+})
+
+t.test('a replica that begins between a batch and its marker takes the next sequence of that producer', async (t) => {
+  const producer = { producerId: 7, producerEpoch: 0 }
+  const next = (baseSequence: number, more = {}) => batch({ ...producer, baseSequence, isTransactional: true, ...more })
+  const copied = (baseOffset: number) => {
+    const w = new LogWorld()
+    w.log.truncateFullyAndStartAt(baseOffset)
+    const marker = buildMarker({ ...producer, baseOffset, isCommit: true, coordinatorEpoch: 0, timestamp: NOW_MS })
+    w.log.appendAsFollower(marker, { leaderEpoch: 0 })
+    return w
+  }
+  for (const restarts of [false, true]) {
+    const w = copied(30)
+    if (restarts) await w.reopenClean()
+    t.notOk(w.log.producers.knowsSequence(7))
+    t.equal(w.append(next(2)).firstOffset, 31)
+    t.throws(() => w.append(next(4)), OUT_OF_ORDER)
+  }
+  t.throws(() => copied(0).append(next(2)), OUT_OF_ORDER, 'a whole log would have the earlier batches')
+  t.throws(() => copied(30).append(next(2, { producerEpoch: 1 })), OUT_OF_ORDER, 'a new epoch begins at 0')
+  const w = copied(30)
+  w.log.producers.startVerification({ producerId: 7, epoch: 0, lowestSequence: 2, supportsEpochBump: true, sinceMs: 0 })
+  t.throws(() => w.append(next(2)), OUT_OF_ORDER, 'so does each transaction of version 2')
 })
 
 t.test('a batch that was overtaken, and never stored, is still refused', async (t) => {
