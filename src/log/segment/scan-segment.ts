@@ -85,6 +85,8 @@ class OffsetOrder implements BatchSink {
   #pending: LocatedBatch | undefined
   /** Where the last damaged batch ends, if the fields of its header confirm each other. */
   #brokenEnd: { position: number; offset: number } | undefined
+  /** The end offset in that batch's header, even if unconfirmed: a compacted batch has more offsets than records. */
+  #claimedOffset = 0
 
   constructor(bounds: ScanBounds, visit: BatchVisitor) {
     this.#bounds = bounds
@@ -116,7 +118,9 @@ class OffsetOrder implements BatchSink {
   }
 
   addBroken({ baseOffset, nextOffset, recordCount, sizeInBytes }: BatchView, position: number): void {
-    if (baseOffset === (this.#pending?.batch.nextOffset ?? this.#endOffset) && baseOffset + recordCount === nextOffset)
+    if (baseOffset !== (this.#pending?.batch.nextOffset ?? this.#endOffset)) return
+    this.#claimedOffset = nextOffset
+    if (baseOffset + recordCount === nextOffset)
       this.#brokenEnd = { position: position + sizeInBytes, offset: nextOffset }
   }
 
@@ -150,7 +154,8 @@ class OffsetOrder implements BatchSink {
   finish(): Scan {
     const last = this.#pending
     const ends = [{ position: this.#endPosition, offset: this.#endOffset }, this.#brokenEnd]
-    const highest = this.#endOffset + MAX_OFFSETS_PER_BYTE * ((last?.position ?? 0) - this.#endPosition)
+    const damagedBytes = (last?.position ?? 0) - this.#endPosition
+    const highest = Math.max(this.#endOffset, this.#claimedOffset) + MAX_OFFSETS_PER_BYTE * damagedBytes
     const expected = ends.find((end) => end?.position === last?.position)?.offset ?? highest
     const isOnlyGap = last !== undefined && last.batch.baseOffset > expected && !this.#hasGaps
     if (!isOnlyGap || (this.#bounds.acceptsLastGap?.(expected, last.batch) ?? true))

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { encodeOffsetCheckpoint, withChecksum } from '../../../../protocol/checkpoint/offset-checkpoint.ts'
+import { buildBatch } from '../../../../protocol/records/build.ts'
 import { DiskError } from '../../../../src/base/disk.ts'
 import { findProblems } from '../../../../src/log/dirs/find-problems.ts'
 import { SIDE_FILES, segmentFile } from '../../../../src/log/file-names.ts'
@@ -338,4 +339,16 @@ t.test('the header of a damaged batch exposes a raised base offset of the last b
     for (const at of flips) flipBit(w.disk, fileOf(4), at)
     t.match(w.reopenUnclean({ lastWriter: 'us' }), { logEndOffset }, name)
   }
+})
+
+t.test('the intact last batch stays behind a damaged batch that has more offsets than records', async (t) => {
+  const w = new LogWorld()
+  w.append(batchOf(100))
+  const records = [{ offsetDelta: 999, timestamp: 1, key: null, value: null }]
+  const compacted = buildBatch({ baseOffset: 1, leaderEpoch: 0, records })
+  w.log.appendAsFollower(compacted, { leaderEpoch: 0 })
+  t.equal(w.append(batchOf(100)).firstOffset, 1001)
+  await w.log.flush()
+  flipBit(w.disk, fileOf(0), 100 + compacted.length - 1)
+  t.match(w.reopenUnclean({ lastWriter: 'us' }), { logEndOffset: 1002 })
 })
