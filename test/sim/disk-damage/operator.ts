@@ -194,11 +194,20 @@ export class Operator {
     disk.lose(`${DATA_DIR}/${METADATA_LOG}`)
   }
 
-  #restoreIdentity({ id, disk }: SimNode): void {
-    this.#note('writes meta.properties again')
+  /** Looks at the file of a running node. In development, a start would give that node a new identity, without a vote. */
+  checkIdentity(node: SimNode): void {
+    const lines = node.disk.exists(META_FILE) ? node.disk.peek(META_FILE).toString().split('\n') : []
+    if (!this.#identityOf(node).every((line) => lines.includes(line))) this.#restoreIdentity(node)
+  }
+
+  #identityOf({ id }: SimNode): string[] {
     const [directoryId] = this.#world.newestImage!.cluster.brokers.get(id)!.logDirs
-    const lines = ['version=1', `cluster.id=${CLUSTER_ID}`, `node.id=${id}`, `directory.id=${directoryId}`]
-    disk.replaceFile(META_FILE, `${lines.join('\n')}\n`, { sync: true })
+    return ['version=1', `cluster.id=${CLUSTER_ID}`, `node.id=${id}`, `directory.id=${directoryId}`]
+  }
+
+  #restoreIdentity(node: SimNode): void {
+    this.#note('writes meta.properties again')
+    node.disk.replaceFile(META_FILE, `${this.#identityOf(node).join('\n')}\n`, { sync: true })
   }
 
   #note(what: string): void {

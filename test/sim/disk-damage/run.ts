@@ -131,6 +131,8 @@ class DamageRun {
       this.clients.startAnew()
     }
     const moveMetadataAway = (node: SimNode): void => this.#operator.moveMetadataAway(node)
+    // The two nodes must elect a leader without the third.
+    for (const node of scene.nodes) this.#operator.checkIdentity(node)
     return restoreTwoNodes({ ...scene, isComplete, onRestored, moveMetadataAway })
   }
 
