@@ -19,6 +19,7 @@ for (const [faulty, limitMs, warning] of [
       hasBroker: true,
       brokers: [],
       stalledBrokers: [],
+      connectedBrokers: [],
       coordinators: [{ transactions: { list: () => [{ transactionalId: 'payments', state: 'PrepareAbort' }] } }],
       nodes: () => [],
     }
