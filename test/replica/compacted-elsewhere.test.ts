@@ -64,6 +64,23 @@ t.test('a small log needs no further records for that, so it takes as many write
   t.same(ALL.map(leftOn), ['', '', ''])
 })
 
+t.test('that pass is repeated if it was cancelled', async (t) => {
+  const { c, compact, compactAfter, leftOn } = await withTombstone(BACKOFF_MS)
+  await compact(ALL)
+  const { disk } = c.node(1)
+  const { compaction } = c.node(1).partition().log
+  const open = disk.open.bind(disk)
+  let cancelled = 0
+  disk.open = (path, ...rest) => {
+    if (path.endsWith('.log.cleaned') && cancelled++ === 0) compaction.cancel()
+    return open(path, ...rest)
+  }
+  await c.run(2 * BACKOFF_MS)
+  t.ok(cancelled)
+  await compactAfter(RETENTION_MS, ALL)
+  t.same(ALL.map(leftOn), ['', '', ''])
+})
+
 t.test('that pass leaves newer records to min.cleanable.dirty.ratio', async (t) => {
   const { c, write, compact, leftOn } = await withTombstone(BACKOFF_MS)
   await write('x', 10_000)

@@ -182,11 +182,11 @@ export class Compaction {
     await this.#readHeldKeys(reader, keys, from).catch(rethrow)
     const leftovers = new Leftovers(keys, this.#log.tombstonesHeldFrom)
     this.#log.gaps.wasCompacted = true
-    this.withheldTo = undefined
+    let withheldTo: number | undefined
     const mayExpire = ({ nextOffset }: BatchView): boolean => {
       if (nextOffset > keysEnd) return false
-      if (nextOffset > (resources.compactedElsewhere ?? keysEnd)) this.withheldTo ??= nextOffset
-      return this.withheldTo === undefined
+      if (nextOffset > (resources.compactedElsewhere ?? keysEnd)) withheldTo ??= nextOffset
+      return withheldTo === undefined
     }
     await this.#copy(reader, { keys, keysEnd, leftovers, mayExpire, end: to }).catch(rethrow)
     this.#log.gaps.noteCompaction(keysEnd)
@@ -196,6 +196,7 @@ export class Compaction {
     await this.#parts.flusher.flushNames()
     reader.ensureUnchanged()
     this.#log.compactedTo = keysEnd
+    this.withheldTo = withheldTo
     this.#log.isHalfCompacted = false
     this.#log.tombstonesHeldFrom = leftovers.heldFrom
     this.#warnOfLeftovers(leftovers.leftFrom)
