@@ -48,8 +48,9 @@ say() { printf '\n=== [%4ds] %s\n' "$SECONDS" "$*"; }
 step() {
   local name=$1 seconds=$2 from=$SECONDS row TIMEFORMAT='%0U + %0S'
   shift 2
+  # The console searches on a thread at nice 10, which other steps at the usual priority would starve.
   { time env ${SENT_VERSIONS:+"ODRADEK_SENT_VERSIONS=$SENT_VERSIONS/$name"} \
-    timeout --kill-after=10 "$seconds" "$@" >"$log/$name" 2>&1 </dev/null; } 2>"$log/cpu-$name"
+    nice -n 10 timeout --kill-after=10 "$seconds" "$@" >"$log/$name" 2>&1 </dev/null; } 2>"$log/cpu-$name"
   local status=$? took=$((SECONDS - from)) cpu=$(($(tail -1 "$log/cpu-$name")))
   [ "$status" = 124 ] && echo "not ok - $name: not finished after $seconds s" >>"$log/$name"
   printf -v row '%6d %6d %6d  %s' "$from" "$took" "$cpu" "$name"
