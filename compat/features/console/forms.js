@@ -5,11 +5,27 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { eventually, scenario } from '../../lib/runner.js'
+import { TIMEOUT_MS } from './browser.js'
 import { BINARY, startProgram } from './program.js'
 import { register } from './shop.js'
 
 const MATCHES = 100_000
 const MEMORY_MIB = 256
+
+/** Runs in the page. It makes the page refresh its data when the browser has just given up the password. */
+function refreshDuringLogout() {
+  const { send } = XMLHttpRequest.prototype
+  XMLHttpRequest.prototype.send = function () {
+    const [leave, { fetch }, requests] = [this.onloadend, window, []]
+    this.onloadend = async () => {
+      window.fetch = (...args) => requests[requests.push(fetch(...args)) - 1]
+      document.dispatchEvent(new Event('visibilitychange'))
+      await Promise.allSettled(requests)
+      leave()
+    }
+    send.call(this)
+  }
+}
 
 export function formScenarios({ tab, second, url, registryUrl }) {
   const { page, button, rows, sees, confirm } = tab
@@ -118,6 +134,7 @@ export function formScenarios({ tab, second, url, registryUrl }) {
       ...acls.flatMap((one) => ['-c', one]),
     )
     const own = await second.page.context().browser().newPage()
+    own.setDefaultTimeout(TIMEOUT_MS)
     try {
       const headers = { authorization: `Basic ${btoa('root:r')}` }
       const post = (path, body) =>
@@ -133,6 +150,7 @@ export function formScenarios({ tab, second, url, registryUrl }) {
       await own.keyboard.press('Escape')
       assert.equal((await own.goto(`${broker.url}/api/about`)).status(), 200, 'the browser has kept the password')
       await own.goto(broker.url)
+      await own.evaluate(refreshDuringLogout)
       await own.getByRole('button', { name: 'Log out' }).click()
       await own.getByRole('heading', { name: 'You are logged out.' }).waitFor()
       // The browser asks for a password again, and this user cancels.

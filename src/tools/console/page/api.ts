@@ -1,7 +1,7 @@
 import { createContext } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
 import type { About } from '../answers.ts'
-import { forgetToken, takeToken, tokenHeader, urlOf } from './login.ts'
+import { forgetToken, isLoggingOut, takeToken, tokenHeader, urlOf } from './login.ts'
 import { restMs } from './rest.ts'
 
 const UNAUTHORIZED = 401
@@ -11,6 +11,7 @@ const UNAVAILABLE = 503
 const LATE_MS = 4000
 /** After a node has gone or returned, its replicas follow one by one. For so long, slow loads do not lengthen a pause. */
 const SETTLING_MS = 15_000
+const UNTIL_PAGE_ENDS = new Promise<never>(() => {})
 
 export class ApiError extends Error {
   readonly status: number
@@ -47,6 +48,7 @@ let lostLogin: ApiError | undefined
 
 /** Sends a request to the console's HTTP API, and returns the response. Throws an ApiError if the request fails. */
 export async function call<T>(method: string, path: string, body?: object, signal?: AbortSignal): Promise<T> {
+  if (isLoggingOut) return UNTIL_PAGE_ENDS
   const token = tokenHeader()
   if (lostLogin && token.authorization === undefined) throw lostLogin
   const headers = { ...token, ...(body && { 'content-type': 'application/json' }) }
@@ -64,6 +66,7 @@ export async function call<T>(method: string, path: string, body?: object, signa
       return { error: `The request was refused with HTTP ${response.status} ${response.statusText}.` }
     })
   } catch {
+    if (isLoggingOut) return UNTIL_PAGE_ENDS
     throw new ApiError(UNAVAILABLE, 'The console does not answer: its process may have ended.')
   }
   if (response.ok) return json as T

@@ -40,8 +40,13 @@ export function forgetToken(sent: Record<string, string>): void {
   } catch {}
 }
 
+/** Any other request would now be refused. The browser would drop the login of `logOut`, and ask for a password. */
+export let isLoggingOut = false
+
 /** Only XMLHttpRequest can replace the password that a browser keeps for Basic authentication. */
 export function logOut(): void {
+  isLoggingOut = true
+  window.stop()
   const request = new XMLHttpRequest()
   request.open('GET', urlOf('logout'), true, LOGGED_OUT.user, LOGGED_OUT.password)
   request.onloadend = () => location.replace(urlOf('logout'))
