@@ -14,6 +14,7 @@ export const ON_FIRST = 'on-first'
 export const ON_EACH = 'on-each'
 const USER = 'shop'
 const WITHIN_MS = 60_000
+const IDEMPOTENT = { 'enable.idempotence': true, 'message.timeout.ms': WITHIN_MS, debug: 'eos' }
 const DEBUG_LINE = '%7|'
 /** A crowded machine needs longer for hundreds of topics than one request may take. */
 const TOPICS_AT_ONCE = 50
@@ -244,6 +245,16 @@ export class Application {
     return this.writeKeys(topic, keys, bytes)
   }
 
+  /** Writes tombstones. The keys' records count as surplus, so the case must wait for their compaction. */
+  async deleteKeys(topic, keys, formerBytes) {
+    await this.#kcat(['-PZ', '-K:', '-t', topic], IDEMPOTENT, [keys.map((key) => `${key}:\n`).join('')])
+    for (const key of keys) this.expect(topic, `${key} ${formerBytes}`, 0)
+  }
+
+  async hasTombstones(topic) {
+    return /^-1$/m.test(await this.#kcat(['-Ceq', '-f', '%S\n', '-t', topic, '-o', 'beginning']))
+  }
+
   write(topic, count, bytes, settings, filler) {
     return this.writeKeys(topic, this.newKeys(count), bytes, settings, filler)
   }
@@ -253,9 +264,8 @@ export class Application {
     const value = Buffer.from(`${''.padEnd(bytes, filler)}\n`)
     const lines =
       bytes < 1000 ? [keys.map((key) => `${key}:${value}`).join('')] : keys.flatMap((key) => [`${key}:`, value])
-    const usual = { 'enable.idempotence': true, 'message.timeout.ms': WITHIN_MS, debug: 'eos' }
     return this.attempt(`a write to ${topic}`, async () => {
-      await this.#kcat(['-P', '-K:', '-t', topic], { ...usual, ...settings }, lines)
+      await this.#kcat(['-P', '-K:', '-t', topic], { ...IDEMPOTENT, ...settings }, lines)
       for (const key of keys) this.expect(topic, `${key} ${bytes}`, 1)
     })
   }

@@ -173,6 +173,32 @@ export const WORK = {
     },
   },
 
+  /** Each producer leaves an empty batch. Compaction needs further writes, which close the segments. */
+  'deleted keys': {
+    topics: { carts: 1 },
+    topicConfig: {
+      'cleanup.policy': 'compact',
+      'segment.ms': 500,
+      'delete.retention.ms': 1000,
+      'min.cleanable.dirty.ratio': 0,
+    },
+    config: { 'log.cleaner.backoff.ms': 500 },
+    half: (app) =>
+      inLanes(12, 3, async () => {
+        const keys = app.newKeys(200)
+        await app.writeKeys('carts', keys, 100)
+        await app.deleteKeys('carts', keys, 100)
+      }),
+    async end(app) {
+      const isClean = async () => {
+        await app.write('carts', 1, 100)
+        await pass(1000)
+        return !(await app.hasTombstones('carts'))
+      }
+      await eventually('the tombstones expire', isClean, 60_000)
+    },
+  },
+
   'many partitions': {
     topics: Object.fromEntries(range(4).map((index) => [`events-${index}`, 100])),
     half: (app) => inLanes(4, 4, (index) => app.write(`events-${index}`, 2000, 100)),
