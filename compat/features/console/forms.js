@@ -12,7 +12,7 @@ import { register } from './shop.js'
 const MATCHES = 100_000
 const MEMORY_MIB = 256
 
-/** Runs in the page. It makes the page refresh its data when the browser has just given up the password. */
+/** Runs in the page, which then refreshes its data in the middle of a logout, and waits for a call of `leave`. */
 function refreshDuringLogout() {
   const { send } = XMLHttpRequest.prototype
   XMLHttpRequest.prototype.send = function () {
@@ -21,7 +21,7 @@ function refreshDuringLogout() {
       window.fetch = (...args) => requests[requests.push(fetch(...args)) - 1]
       document.dispatchEvent(new Event('visibilitychange'))
       await Promise.allSettled(requests)
-      leave()
+      window.leave = leave
     }
     send.call(this)
   }
@@ -152,6 +152,9 @@ export function formScenarios({ tab, second, url, registryUrl }) {
       await own.goto(broker.url)
       await own.evaluate(refreshDuringLogout)
       await own.getByRole('button', { name: 'Log out' }).click()
+      await own.getByRole('heading', { name: 'Logging out…' }).waitFor()
+      await own.waitForFunction(() => window.leave)
+      await own.evaluate(() => window.leave())
       await own.getByRole('heading', { name: 'You are logged out.' }).waitFor()
       // The browser asks for a password again, and this user cancels.
       const session = await own.context().newCDPSession(own)

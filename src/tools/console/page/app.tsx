@@ -1,5 +1,5 @@
 import type { ComponentType } from 'preact'
-import { useEffect, useRef } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import type { About } from '../answers.ts'
 import { link, useAddress } from './address.ts'
 import { AboutContext, useLoad } from './api.ts'
@@ -48,6 +48,11 @@ export function App() {
   const { path, query } = useAddress()
   const about = useLoad<About>('about', { mostMs: MOST_STATE_MS })
   const watched = useWatch()
+  const [isLeaving, setIsLeaving] = useState(false)
+  const leave = () => {
+    setIsLeaving(true)
+    logOut()
+  }
   const main = useRef<HTMLElement>(null)
   const current = Object.values(SECTIONS).find((pages) => Object.hasOwn(pages, path))
   const Page = current?.[path] ?? NoPage
@@ -90,7 +95,7 @@ export function App() {
           {about.data?.isReadOnly && <span class="tag">Read-only</span>}
           {about.data?.user && <span>Logged in as {about.data.user}</span>}
           {about.data?.hasLogin && (
-            <button type="button" class="quiet" onClick={logOut}>
+            <button type="button" class="quiet" onClick={leave}>
               Log out
             </button>
           )}
@@ -98,7 +103,9 @@ export function App() {
         </div>
       </header>
       <main ref={main} tabIndex={-1}>
-        {about.data ? (
+        {isLeaving ? (
+          <LoggingOut />
+        ) : about.data ? (
           <AboutContext.Provider value={about.data}>
             <StateLine />
             <Page key={place} />
@@ -122,6 +129,15 @@ function focusFilter(event: KeyboardEvent): void {
   if (filter) event.preventDefault()
   filter?.focus()
 }
+
+const LoggingOut = () => (
+  <>
+    <Heading title="Logging out…" />
+    <Empty>
+      You stay logged in until the console answers. <a href=".">Reload</a>
+    </Empty>
+  </>
+)
 
 const LoggedOut = ({ reason }: { reason: string }) => (
   <>
