@@ -1,13 +1,9 @@
 import type { Timers } from '../base/time.ts'
-import type { Log } from '../log/log.ts'
 import type { Partition } from './partition.ts'
 import type { PeerReader } from './repair/peer-reader.ts'
 
 /** The cleaner waits for the answers, so a broker that hangs must not hold it up for long. */
 const WAIT_MS = 1000
-
-/** Returns the offset below which a log has no deleted value left. */
-export const compactedTo = (log: Log): number => Math.max(log.compactedTo ?? 0, log.logStartOffset)
 
 /** Finds out how far the other replicas have compacted a partition, before tombstones begin to expire (ADR 48). */
 export class CompactedElsewhere {

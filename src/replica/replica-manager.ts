@@ -16,7 +16,7 @@ import type { TopicImage } from '../metadata/image.ts'
 import { EMPTY_IMAGE, isActive, type MetadataImage, NO_LEADER } from '../metadata/image.ts'
 import type { LocalChanges } from '../metadata/topics-delta.ts'
 import { CodecThreads } from './codec-threads/codec-threads.ts'
-import { CompactedElsewhere, compactedTo } from './compacted-elsewhere.ts'
+import { CompactedElsewhere } from './compacted-elsewhere.ts'
 import type { ReplicaConfig } from './config.ts'
 import { FetcherManager } from './follow/fetcher-manager.ts'
 import { HostedPartitions } from './hosted-partitions.ts'
@@ -401,7 +401,7 @@ export class ReplicaManager {
   /** Returns the offset below which a replica has no deleted value left, or 0 if this broker cannot tell. */
   compactedTo(name: PartitionName): number {
     const partition = this.find(name)
-    return typeof partition === 'number' ? 0 : compactedTo(partition.log)
+    return typeof partition === 'number' ? 0 : Math.max(partition.log.compactedTo ?? 0, partition.logStartOffset)
   }
 
   /** Compares a log with its other replicas; see repair/compare.ts. */

@@ -1,6 +1,5 @@
 import { type CompactionObstacle, type PartitionEvidence, RECENT_MS, STALL_MS } from '../../../protocol/observations.ts'
 import { BoundedMap } from '../../base/bounded.ts'
-import { compactedTo } from '../../replica/compacted-elsewhere.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { Link } from '../witness/facts.ts'
 import { PastOffsets } from './past-offsets.ts'
@@ -139,6 +138,8 @@ export class PartitionHistories {
     return Object.values(facts).some((fact) => fact !== undefined) ? { topic, partition: index, ...facts } : undefined
   }
 }
+
+const compactedTo = (log: Log): number => Math.max(log.compactedTo ?? 0, log.logStartOffset)
 
 const sizeBetween = ({ segments }: Log, from: number, to: number): number =>
   segments.reduce(
