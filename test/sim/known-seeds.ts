@@ -19,6 +19,7 @@ export const KNOWN = {
       "a follower in development reported a gap before its leader's log start as a loss": [16210424],
       "a group's committed epoch was behind its log": [9087],
       'a follower of a compacted log ignored its leader epochs': [9840080],
+      'a follower reported a loss, since its leader had never seen a compacted epoch': [15663130],
     },
     reaches: [
       'rebalances of a classic group during a failover',

@@ -15,9 +15,9 @@ import {
   truncationForDivergence,
   truncationOutOfRange,
 } from './follower.ts'
-import { findOtherHistory } from './history-check.ts'
+import { findOtherHistory, isGapOfLeader } from './history-check.ts'
 
-type Cause = 'refetched' | 'diverged'
+type Cause = 'refetched' | 'compacted' | 'diverged'
 
 const NO_ROOM = 'the disk is too full to set aside the records that the leader lacks'
 
@@ -52,9 +52,20 @@ export class FollowerTruncator {
     for (const { state, answer } of diverged) {
       const { log } = state.partition
       const truncation = truncationForDivergence(log, answer.divergingEpoch, state.fetchOffset)
-      if (this.#schedule.isCurrent(state))
-        this.#truncate(state, truncation, seemsRefetched(log, answer) ? 'refetched' : undefined)
+      if (!this.#schedule.isCurrent(state)) continue
+      if (truncation.kind === 'cut' && mayLackEpoch(state.partition, answer, truncation.to))
+        this.#hold(state, this.#cutCommitted(state, truncation.to))
+      else this.#truncate(state, truncation, seemsRefetched(log, answer) ? 'refetched' : undefined)
     }
+  }
+
+  /** The records are not lost if compaction has left nothing of them, and thus nothing of their epoch (ADR 14). */
+  async #cutCommitted(state: FetchState, to: number): Promise<void> {
+    const { partition } = state
+    const isGap = await isGapOfLeader(partition, this.#context.peers, { start: to, end: partition.log.highWatermark })
+    if (!this.#schedule.isCurrent(state)) return
+    if (isGap === 'later') this.#schedule.retrySoon(state)
+    else await this.#run(state, { kind: 'cut', to }, isGap ? 'compacted' : undefined)
   }
 
   /** Compares the last batch with the leader's, since the next fetch may put the partition into the ISR. */
@@ -113,7 +124,7 @@ export class FollowerTruncator {
   }
 
   async #run(state: FetchState, truncation: TruncationTarget, cause: Cause | undefined): Promise<void> {
-    const isRefetched = cause === 'refetched'
+    const isRefetched = cause === 'refetched' || cause === 'compacted'
     const { partition } = state
     const { highWatermark, logEndOffset } = partition.log
     const { isInSync } = partition
@@ -152,10 +163,17 @@ export class FollowerTruncator {
         fields,
         'copy-anew',
       )
-    else if (to < highWatermark) this.#context.logger.warn('log truncated below the high watermark', fields)
+    else if (to < highWatermark && cause !== 'compacted')
+      this.#context.logger.warn('log truncated below the high watermark', fields)
     else this.#context.logger.debug('log truncated', fields)
     this.#context.changed(partition)
   }
+}
+
+/** Returns whether a cut of committed records may only be due to a leader epoch that the leader has never seen. */
+function mayLackEpoch({ log, mayExceedLeader }: Partition, { divergingEpoch }: PartitionAnswer, to: number): boolean {
+  const hasGaps = isCompacted(log.config) || log.compactedTo !== undefined
+  return hasGaps && !mayExceedLeader && to < log.highWatermark && log.highWatermark <= divergingEpoch.endOffset
 }
 
 /**

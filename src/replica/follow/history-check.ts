@@ -2,6 +2,7 @@
 // Such histories part once and for all, so a follower need only compare its last batch with the leader's (ADR 31).
 
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import type { Offsets } from '../../../protocol/offsets.ts'
 import { batches } from '../../../protocol/records/batch.ts'
 import { DiskError } from '../../base/disk.ts'
 import { giveBack } from '../../base/slabs.ts'
@@ -52,6 +53,17 @@ export async function findOtherHistory(
   for (const id of peers.of(partition))
     if (id !== leader && (await compare(id, overlap?.otherAt ?? high)) === 'same') return undefined
   return overlap?.sameTo ?? findFirstOther(partition, peers, high)
+}
+
+/** Returns whether the leader's log passes these offsets without any batch. */
+export async function isGapOfLeader(
+  partition: Partition,
+  peers: PeerReader,
+  range: Offsets,
+): Promise<boolean | 'later'> {
+  const theirs = await peers.digest(partition.leader, partition, range)
+  if (typeof theirs !== 'object') return outcomeOf(theirs) === 'later' && 'later'
+  return theirs.end === range.end && theirs.isCompacted && theirs.sum === 0
 }
 
 async function compareEnd(

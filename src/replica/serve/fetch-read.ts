@@ -17,6 +17,7 @@ import { downConvertResult } from './fetch-convert.ts'
 import { type Allowance, MIN_OLD_FETCH_BYTES, RATION_BYTES } from './fetch-memory.ts'
 import {
   divergenceAtStart,
+  endsInGap,
   hasExaminedCopy,
   lacksLogStart,
   mayMissDeletions,
@@ -486,7 +487,8 @@ class ReadPass {
     // began before that check became necessary, it may have returned file ranges instead. In that case, send nothing
     // and let the follower fetch again.
     if (records.some(isFileRange)) return empty
-    if (!missesDeletions(asked, buffersOf(records))) return undefined
+    if (!missesDeletions(asked, buffersOf(records)) && !endsInGap(partition, this.#request.replicaId, asked))
+      return undefined
     // Clients retry this error, whereas CORRUPT_MESSAGE would end them in the middle of a repair that succeeds.
     if (!isFollower(this.#request)) return this.#refuse(asked, ErrorCode.KAFKA_STORAGE_ERROR)
     return this.#demandCopy(partition, asked, asked.fetchOffset)

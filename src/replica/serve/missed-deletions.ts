@@ -4,7 +4,9 @@
 
 import { ProtocolError } from '../../../protocol/errors.ts'
 import { batches } from '../../../protocol/records/batch.ts'
-import { DiskError } from '../../base/disk.ts'
+import { DiskError, unless } from '../../base/disk.ts'
+import { briefly } from '../../log/files/disk-reader.ts'
+import { SuspectedDamage } from '../../log/segment/suspected-damage.ts'
 import { hasGaps } from '../../log/state/purge.ts'
 import { isCompacted, isDeleted } from '../../log/topic-config.ts'
 import type { Partition } from '../partition.ts'
@@ -46,18 +48,33 @@ export function missesDeletions({ fetchOffset }: FetchPartition, records: readon
   return hasGaps(batches(records.length === 1 ? records[0]! : Buffer.concat(records)), fetchOffset)
 }
 
+const isOutOfSync = ({ leaderState, elr }: Partition, replicaId: number): boolean =>
+  leaderState?.remote(replicaId) !== undefined && ![...leaderState.maximalIsr, ...elr].includes(replicaId)
+
+/**
+ * Returns whether a follower's log may end in a gap before a newer leader epoch. A copy of a compacted log cannot tell
+ * where in that gap the epoch began, so the follower's last records may never have been committed.
+ */
+export function endsInGap(partition: Partition, replicaId: number, asked: FetchPartition): boolean {
+  const { log } = partition
+  const { fetchOffset, lastFetchedEpoch } = asked
+  const last = fetchOffset - 1
+  if (lastFetchedEpoch < 0 || log.epochOf(fetchOffset) <= lastFetchedEpoch || log.damage.at(last)) return false
+  if (last < log.localLogStartOffset || !isOutOfSync(partition, replicaId)) return false
+  const segment = log.segments.findLast(({ baseOffset }) => baseOffset <= last)
+  const isUnreadable = (error: unknown) => error instanceof SuspectedDamage || error instanceof DiskError
+  const found = unless(isUnreadable, undefined, () => segment?.readSync(briefly(segment.locate(last))))
+  return found === undefined || found.batch.baseOffset > last
+}
+
 /**
  * Returns whether a follower outside the ISR has lost its oldest segments. Such a loss is assumed if the follower's log
  * starts at a higher offset than the leader's log. The check is skipped for topics with the `delete` cleanup policy,
  * where retention could explain the difference.
  */
-export function lacksLogStart(
-  { leaderState, log, elr }: Partition,
-  replicaId: number,
-  { logStartOffset }: FetchPartition,
-): boolean {
-  if (logStartOffset <= log.logStartOffset || isDeleted(log.config)) return false
-  return leaderState?.remote(replicaId) !== undefined && ![...leaderState.maximalIsr, ...elr].includes(replicaId)
+export function lacksLogStart(partition: Partition, replicaId: number, { logStartOffset }: FetchPartition): boolean {
+  const { log } = partition
+  return logStartOffset > log.logStartOffset && !isDeleted(log.config) && isOutOfSync(partition, replicaId)
 }
 
 /**
