@@ -173,7 +173,10 @@ export class FollowerTruncator {
 /** Returns whether a cut of committed records may only be due to a leader epoch that the leader has never seen. */
 function mayLackEpoch({ log, mayExceedLeader }: Partition, { divergingEpoch }: PartitionAnswer, to: number): boolean {
   const hasGaps = isCompacted(log.config) || log.compactedTo !== undefined
-  return hasGaps && !mayExceedLeader && to < log.highWatermark && log.highWatermark <= divergingEpoch.endOffset
+  const isShared = log.endOffsetForEpoch(divergingEpoch.epoch).epoch === divergingEpoch.epoch
+  return (
+    hasGaps && isShared && !mayExceedLeader && to < log.highWatermark && log.highWatermark <= divergingEpoch.endOffset
+  )
 }
 
 /**

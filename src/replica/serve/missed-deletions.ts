@@ -5,7 +5,8 @@
 import { ProtocolError } from '../../../protocol/errors.ts'
 import { batches } from '../../../protocol/records/batch.ts'
 import { DiskError, unless } from '../../base/disk.ts'
-import { briefly } from '../../log/files/disk-reader.ts'
+import { briefly, type Reading } from '../../log/files/disk-reader.ts'
+import type { Segment } from '../../log/segment/segment.ts'
 import { SuspectedDamage } from '../../log/segment/suspected-damage.ts'
 import { hasGaps } from '../../log/state/purge.ts'
 import { isCompacted, isDeleted } from '../../log/topic-config.ts'
@@ -52,19 +53,24 @@ const isOutOfSync = ({ leaderState, elr }: Partition, replicaId: number): boolea
   leaderState?.remote(replicaId) !== undefined && ![...leaderState.maximalIsr, ...elr].includes(replicaId)
 
 /**
- * Returns whether a follower's log may end in a gap before a newer leader epoch. A copy of a compacted log cannot tell
+ * Returns whether a follower's log ends in a gap before a newer leader epoch. A copy of a compacted log cannot tell
  * where in that gap the epoch began, so the follower's last records may never have been committed.
+ * Returns false if a brief look cannot tell, since most followers that return stand at the end of an epoch.
  */
 export function endsInGap(partition: Partition, replicaId: number, asked: FetchPartition): boolean {
   const { log } = partition
   const { fetchOffset, lastFetchedEpoch } = asked
   const last = fetchOffset - 1
   if (lastFetchedEpoch < 0 || log.epochOf(fetchOffset) <= lastFetchedEpoch || log.damage.at(last)) return false
-  if (last < log.localLogStartOffset || !isOutOfSync(partition, replicaId)) return false
+  if (last < log.localLogStartOffset || last >= log.writtenEndOffset || !isOutOfSync(partition, replicaId)) return false
   const segment = log.segments.findLast(({ baseOffset }) => baseOffset <= last)
   const isUnreadable = (error: unknown) => error instanceof SuspectedDamage || error instanceof DiskError
-  const found = unless(isUnreadable, undefined, () => segment?.readSync(briefly(segment.locate(last))))
-  return found === undefined || found.batch.baseOffset > last
+  return !segment || unless(isUnreadable, false, () => segment.readSync(briefly(lacks(segment, last))) ?? false)
+}
+
+function* lacks(segment: Segment, offset: number): Reading<boolean> {
+  const found = yield* segment.locate(offset)
+  return found === undefined || found.batch.baseOffset > offset
 }
 
 /**
