@@ -41,7 +41,10 @@ t.test('the files of a cluster with a few records are short, also where none is 
 })
 
 const removals: Record<string, (dir: string) => void> = {
-  removed: (dir) => rmSync(dir, { recursive: true, maxRetries: 5 }),
+  removed: (dir) => {
+    // rmSync stops without an error at a file that the broker has just renamed.
+    while (existsSync(dir)) rmSync(dir, { recursive: true, maxRetries: 5 })
+  },
   moved: (dir) => renameSync(dir, `${dir}-away`),
 }
 for (const [how, remove] of Object.entries(removals)) {
