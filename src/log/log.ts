@@ -291,6 +291,11 @@ export class Log {
     return this.#state.compactedTo
   }
 
+  /** True if the topic is compacted, or once was. */
+  get mayHaveGaps(): boolean {
+    return isCompacted(this.config) || this.compactedTo !== undefined
+  }
+
   /**
    * The offset from which compaction goes on after a restart. It does not pass a tombstone that is held back, so that
    * the next program on this directory, also Apache Kafka, finds the older records of its key.

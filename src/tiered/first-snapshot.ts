@@ -1,7 +1,6 @@
 import { decodeProducerSnapshot, encodeProducerSnapshot } from '../../protocol/checkpoint/producer-snapshot.ts'
-import { batches } from '../../protocol/records/batch.ts'
-import { giveBack } from '../base/slabs.ts'
 import type { Log } from '../log/log.ts'
+import { readCopies } from '../log/operations/read/log-read.ts'
 import type { TieringContext } from './context.ts'
 import { unavailable } from './failures.ts'
 import { piecesFrom } from './metadata/lineage.ts'
@@ -29,9 +28,8 @@ async function openAfter(log: Log, before: Buffer | undefined, from: number, upT
   const entries = before ? decodeProducerSnapshot(before) : []
   const open = new Map(entries.filter((one) => one.currentTxnFirstOffset >= 0).map((one) => [one.producerId, one]))
   for (let offset = from; offset < upTo;) {
-    const { records } = await log.tiering.read({ offset, upTo, maxBytes: READ_BYTES, minOneBatch: true })
-    const read = [...batches(Buffer.concat(records))].filter(({ baseOffset }) => baseOffset < upTo)
-    giveBack(records)
+    const copies = await readCopies(log.tiering, { offset, upTo, maxBytes: READ_BYTES })
+    const read = copies.filter(({ baseOffset }) => baseOffset < upTo)
     for (const batch of read) {
       const currentTxnFirstOffset = open.get(batch.producerId)?.currentTxnFirstOffset ?? batch.baseOffset
       if (batch.isControl) open.delete(batch.producerId)

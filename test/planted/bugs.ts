@@ -193,7 +193,11 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     breaks: 'a repair brings no deleted key back',
     tests: ['test/replica/repair/compacted-repairs.test.ts'],
     patches: [
-      { file: 'src/replica/repair/peer-copies.ts', find: 'if (this.#takesGaps)', replace: 'if (this.#mayHaveGaps)' },
+      {
+        file: 'src/replica/repair/peer-copies.ts',
+        find: 'if (this.#takesGaps)',
+        replace: 'if (this.#partition.log.mayHaveGaps)',
+      },
     ],
   },
   {

@@ -1,16 +1,15 @@
 // Replicas compact at different times, so their digests differ there. A batch keeps its first and last offset, though.
 
 import { ProtocolError } from '../../../protocol/errors.ts'
-import { type BatchView, batches } from '../../../protocol/records/batch.ts'
+import type { BatchView } from '../../../protocol/records/batch.ts'
 import { DiskError } from '../../base/disk.ts'
-import { giveBack } from '../../base/slabs.ts'
 import type { Log } from '../../log/log.ts'
+import { readCopies } from '../../log/operations/read/log-read.ts'
 import { fingerprintOf } from '../../log/operations/scrub/digest.ts'
 import { isFiller } from '../../log/state/damage/copies.ts'
 import type { Partition } from '../partition.ts'
 import type { PeerReader } from '../repair/peer-reader.ts'
 
-const READ_BYTES = 1024 * 1024
 /** Compaction changes none of these. */
 const KEPT_FIELDS = ['baseOffset', 'nextOffset', 'producerId', 'producerEpoch', 'baseSequence', 'isControl'] as const
 
@@ -68,11 +67,7 @@ function compareBatch(log: Log, own: BatchView | undefined, other: BatchView): '
 
 async function ownBatches(log: Log, peers: PeerReader, offset: number): Promise<BatchView[] | undefined> {
   try {
-    const read = async () => log.read({ offset, maxBytes: READ_BYTES, upTo: log.logEndOffset, minOneBatch: true })
-    const { records } = await peers.ownReads.run(read)
-    const found = [...batches(Buffer.concat(records))].filter(hasBounds)
-    giveBack(records)
-    return found
+    return (await peers.ownReads.run(() => readCopies(log, { offset, upTo: log.logEndOffset }))).filter(hasBounds)
   } catch (error) {
     if (!(error instanceof ProtocolError || error instanceof DiskError)) throw error
     return undefined

@@ -172,11 +172,9 @@ export class FollowerTruncator {
 
 /** Returns whether a cut of committed records may only be due to a leader epoch that the leader has never seen. */
 function mayLackEpoch({ log, mayExceedLeader }: Partition, { divergingEpoch }: PartitionAnswer, to: number): boolean {
-  const hasGaps = isCompacted(log.config) || log.compactedTo !== undefined
   const isShared = log.endOffsetForEpoch(divergingEpoch.epoch).epoch === divergingEpoch.epoch
-  return (
-    hasGaps && isShared && !mayExceedLeader && to < log.highWatermark && log.highWatermark <= divergingEpoch.endOffset
-  )
+  const cutsCommitted = to < log.highWatermark && log.highWatermark <= divergingEpoch.endOffset
+  return log.mayHaveGaps && isShared && !mayExceedLeader && cutsCommitted
 }
 
 /**
@@ -185,6 +183,6 @@ function mayLackEpoch({ log, mayExceedLeader }: Partition, { divergingEpoch }: P
  * response looks the same as for a diverged log.
  */
 function seemsRefetched(log: Partition['log'], { divergingEpoch, highWatermark }: PartitionAnswer): boolean {
-  const hasCause = isCompacted(log.config) || log.compactedTo !== undefined || log.logStartOffset > 0
+  const hasCause = log.mayHaveGaps || log.logStartOffset > 0
   return divergingEpoch.endOffset === 0 && hasCause && log.highWatermark > 0 && highWatermark > 0
 }

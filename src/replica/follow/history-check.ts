@@ -3,9 +3,8 @@
 
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
-import { batches } from '../../../protocol/records/batch.ts'
 import { DiskError } from '../../base/disk.ts'
-import { giveBack } from '../../base/slabs.ts'
+import { readCopies } from '../../log/operations/read/log-read.ts'
 import { digestOf, fingerprintOf } from '../../log/operations/scrub/digest.ts'
 import type { Partition } from '../partition.ts'
 import type { PartitionAnswer } from '../ports.ts'
@@ -109,9 +108,8 @@ async function compareAt(partition: Partition, peers: PeerReader, brokerId: numb
     // Digests come from headers that may be damaged, so only verified batches decide.
     const copy = await peers.read(brokerId, partition, offset)
     if (copy === undefined) return 'later'
-    const { records } = await log.read({ offset, maxBytes: 1, upTo: log.logEndOffset, minOneBatch: true })
-    const [ours] = [...batches(Buffer.concat(records))].map((batch) => fingerprintOf(batch, log))
-    giveBack(records)
+    const [stored] = await readCopies(log, { offset, maxBytes: 1, upTo: log.logEndOffset })
+    const ours = stored && fingerprintOf(stored, log)
     const other = copy.batches[0] && fingerprintOf(copy.batches[0], log)
     if (ours?.kind !== 'records' || other?.kind !== 'records' || other.start > offset) return 'unknown'
     return ours.start === other.start && ours.crc === other.crc ? 'same' : 'other'

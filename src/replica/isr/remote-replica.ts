@@ -40,7 +40,9 @@ export class RemoteReplica {
    */
   copyBeganAt: Purge | undefined
   /** The state of the leader's check of its own log, before it makes this follower copy the log anew. */
-  copyCheck: 'running' | 'passed' | undefined
+  copyCheck: { readonly offset: Offset; hasPassed: boolean } | undefined
+  /** An end of a leader epoch at which this follower has stood, and at which a batch of the leader's log ends. */
+  exactEpochEnd: Offset | undefined
   #quiet: QuietFetch | undefined
   #lastCaughtUpMs: number
   #lastFetchMs = Number.NEGATIVE_INFINITY

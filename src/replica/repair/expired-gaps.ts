@@ -1,17 +1,16 @@
 // Each replica removes tombstones by its own clock. So each may have records in another's gaps, although nothing is lost.
 import type { Offsets } from '../../../protocol/offsets.ts'
-import { type BatchView, batches } from '../../../protocol/records/batch.ts'
+import type { BatchView } from '../../../protocol/records/batch.ts'
 import { readMessages } from '../../../protocol/records/legacy.ts'
 import { type DecodedRecord, readRecords } from '../../../protocol/records/record.ts'
-import { giveBack } from '../../base/slabs.ts'
 import type { Log } from '../../log/log.ts'
+import { readCopies } from '../../log/operations/read/log-read.ts'
 import { isAmong } from '../../log/state/damage/log-damage.ts'
 import type { Partition } from '../partition.ts'
 import type { PeerReader } from './peer-reader.ts'
 
 /** Each time the keys of the tombstones exceed this, the log is checked against them, and they are dropped. */
 const MAX_KEY_BYTES = 2 * 1024 * 1024
-const READ_BYTES = 1024 * 1024
 
 /**
  * Returns whether the other replicas have only tombstones and markers in the damaged ranges of a log, and the log has no
@@ -81,9 +80,7 @@ async function* batchesElsewhere(
 
 async function* ownBatches(log: Log, start: number, upTo: number): AsyncGenerator<BatchView> {
   for (let offset = start; offset < upTo;) {
-    const { records } = await log.read({ offset, upTo, maxBytes: READ_BYTES, minOneBatch: true, failsFast: true })
-    const read = [...batches(Buffer.concat(records))]
-    giveBack(records)
+    const read = await readCopies(log, { offset, upTo, failsFast: true })
     yield* read
     offset = read.at(-1)?.nextOffset ?? upTo
   }

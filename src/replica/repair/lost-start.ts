@@ -36,11 +36,8 @@ export async function firstOffsetElsewhere(
 
 export function beginAt(log: Log, logStartOffset: number, logger: Logger): void {
   if (log.isClosed || lostStartOf(log) === undefined || !log.advanceLogStart(logStartOffset)) return
-  logger.warn(
-    'no replica has the oldest segments; the log begins after them',
-    { dir: log.dir, logStartOffset },
-    'damage',
-  )
+  const fields = { dir: log.dir, logStartOffset }
+  logger.warn('no replica has the oldest segments; the log begins after them', fields, 'damage')
 }
 
 /**

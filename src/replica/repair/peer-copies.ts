@@ -4,8 +4,8 @@ import { endOfLastGap } from '../../log/operations/repair/last-gap.ts'
 import { type CopySource, isFiller, type Piece, pieceOf, type Reference } from '../../log/state/damage/copies.ts'
 import type { DamagedRange } from '../../log/state/damage/log-damage.ts'
 import { hasGaps } from '../../log/state/purge.ts'
-import { isCompacted } from '../../log/topic-config.ts'
 import type { Partition } from '../partition.ts'
+import { HALF_COPIED } from '../types.ts'
 import type { PeerCopy, PeerReader } from './peer-reader.ts'
 import { batchesBelow, firstSkipped } from './shared-gaps.ts'
 
@@ -44,11 +44,6 @@ export class PeerCopies implements CopySource {
     return [...this.#alwaysLive].filter((id) => !this.silent.has(id))
   }
 
-  get #mayHaveGaps(): boolean {
-    const { config, compactedTo } = this.#partition.log
-    return isCompacted(config) || compactedTo !== undefined
-  }
-
   /** Returns the ranges that this source can repair without mixing two compacted logs, and chooses the reference. */
   async plan(ranges: readonly DamagedRange[]): Promise<DamagedRange[]> {
     const { log } = this.#partition
@@ -57,13 +52,13 @@ export class PeerCopies implements CopySource {
     let end = 0
     for (const range of ranges) {
       const isGapless = await this.#hasPartOf(range, false)
-      if (!isGapless && !(this.#mayHaveGaps && (await this.#hasPartOf(range, true)))) continue
+      if (!isGapless && !(log.mayHaveGaps && (await this.#hasPartOf(range, true)))) continue
       held.push(range)
       if (isGapless) gapless.push(range)
       else end = range.end
     }
     this.#takesGaps = false
-    if (held.length === 0 || !this.#mayHaveGaps) return held
+    if (held.length === 0 || !log.mayHaveGaps) return held
     const ownEnd = await endOfLastGap(log)
     end = Math.max(end, ownEnd ?? 0)
     if (end <= log.logStartOffset) return held
@@ -122,7 +117,7 @@ export class PeerCopies implements CopySource {
       if (piece === undefined) continue
       const trusted = this.#trustedPart(piece, offset)
       if (trusted !== undefined) return this.#take(trusted, brokerId)
-      if (this.#mayHaveGaps && !piece.batches.some(isFiller)) isWithheld = true
+      if (partition.log.mayHaveGaps && !piece.batches.some(isFiller)) isWithheld = true
       else withoutRecords.push({ piece, brokerId })
     }
     // A gap or a filler may hide records that an absent replica still has.
@@ -137,8 +132,8 @@ export class PeerCopies implements CopySource {
 
   /** A replica outside the ISR may still have deleted keys, so it does not stand in for one that is slow or yet to be elected. */
   #mustWaitForIsr(brokerId: number): boolean {
-    const { isr } = this.#partition
-    return this.#mayHaveGaps && !isr.includes(brokerId) && (isr.length === 0 || isr.some((id) => this.silent.has(id)))
+    const { isr, log } = this.#partition
+    return log.mayHaveGaps && !isr.includes(brokerId) && (isr.length === 0 || isr.some((id) => this.silent.has(id)))
   }
 
   async #copyOn(brokerId: number, offset: number): Promise<PeerCopy | undefined> {
@@ -171,7 +166,7 @@ export class PeerCopies implements CopySource {
     if (this.#takesGaps) return piece
     const gap = piece.batches.findIndex((batch, i) => {
       const from = piece.batches[i - 1]?.nextOffset ?? offset
-      return this.#mayHaveGaps ? hasGaps([batch], from) : batch.baseOffset > from
+      return this.#partition.log.mayHaveGaps ? hasGaps([batch], from) : batch.baseOffset > from
     })
     const batches = gap < 0 ? piece.batches : piece.batches.slice(0, gap)
     return batches.length === 0 ? undefined : { batches, next: batches.at(-1)!.nextOffset }
@@ -184,24 +179,32 @@ export class PeerCopies implements CopySource {
 
   /** Returns whether a replica reaches `end` in this log's history, and has got what it lacked in an earlier attempt. */
   async #qualifies(brokerId: number, end: number): Promise<boolean> {
-    const { log } = this.#partition
+    const { isr, log } = this.#partition
     const lacked = this.#lacking.get(brokerId) ?? -1
-    for (const offset of log.logStartOffset <= lacked && lacked < end ? [lacked, end - 1] : [end - 1]) {
-      const copy = await this.#copyOn(brokerId, offset)
-      if (copy === undefined) return false
-      if (copy.isHalfCopied || copy.resumesAt > offset) this.#lacking.set(brokerId, offset)
-      const [batch] = copy.batches
-      const from = offset === lacked ? offset : Math.min(offset, batch?.baseOffset ?? offset)
-      if (copy.isHalfCopied || batch === undefined || !pieceOf(log, [batch], from, batch.nextOffset)) return false
-    }
-    return true
+    if (log.logStartOffset <= lacked && lacked < end && !(await this.#reaches(brokerId, lacked))) return false
+    const last = await this.#reaches(brokerId, end - 1, end)
+    if (last === undefined || isr.includes(brokerId) || log.epochOf(end - 1) === log.epochOf(end)) return !!last
+    // The next epoch may have begun anywhere in the gap, so this replica's last records may be uncommitted (ADR 14).
+    if ((last.highWatermark ?? 0) >= end || (await this.#reaches(brokerId, end))) return true
+    this.#lacking.set(brokerId, end)
+    return false
+  }
+
+  /** @param boundary an offset at which a batch can begin, from which a later attempt asks again */
+  async #reaches(brokerId: number, offset: number, boundary = offset): Promise<PeerCopy | undefined> {
+    const copy = await this.#copyOn(brokerId, offset)
+    const [batch] = copy?.batches ?? []
+    if (copy && (copy.highWatermark === HALF_COPIED || copy.resumesAt > offset))
+      return void this.#lacking.set(brokerId, boundary)
+    const from = offset === boundary ? offset : Math.min(offset, batch?.baseOffset ?? offset)
+    return batch && pieceOf(this.#partition.log, [batch], from, batch.nextOffset) && copy
   }
 
   #referenceTo(brokerId: number, limit: number): Reference {
     const pieces: { offset: number; next: number; sum: number }[] = []
     const read = async (offset: number, end: number): Promise<Piece> => {
-      const { piece, isHalfCopied } = await this.#ask(brokerId, offset, end)
-      if (piece !== undefined && !isHalfCopied) return piece
+      const { piece, highWatermark } = await this.#ask(brokerId, offset, end)
+      if (piece !== undefined && highWatermark !== HALF_COPIED) return piece
       if (this.silent.has(brokerId))
         throw new ProtocolError(ErrorCode.REPLICA_NOT_AVAILABLE, `broker ${brokerId} has stopped answering`)
       this.#lacking.set(brokerId, offset)

@@ -12,7 +12,6 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import { fetchVersion, REPLICA_STATE_SINCE } from '../follow/inter-broker-versions.ts'
 import { type Partition, topicIdPartitionKey } from '../partition.ts'
 import type { LeaderLink, PartitionAnswer, ReplicationPorts } from '../ports.ts'
-import { HALF_COPIED } from '../types.ts'
 import { type Answers, PeerQuestions, type Question } from './peer-questions.ts'
 
 /** What another replica has from an offset on. */
@@ -23,7 +22,7 @@ export interface PeerCopy {
   readonly resumesAt: number
   /** True if the offset lies outside the replica's log, and not in damage. */
   readonly isOutside?: boolean
-  readonly isHalfCopied?: boolean
+  readonly highWatermark?: number
 }
 
 export interface PeerReaderOptions {
@@ -72,8 +71,8 @@ export class PeerReader {
     if (isOutside || answer?.errorCode === ErrorCode.CORRUPT_MESSAGE)
       return { batches: [], resumesAt: answer.logStartOffset, isOutside }
     if (answer?.errorCode !== ErrorCode.NONE) return undefined
-    const valid = answer.records ? validPrefix(answer.records, offset) : []
-    return { batches: valid, resumesAt: -1, ...(answer.highWatermark === HALF_COPIED && { isHalfCopied: true }) }
+    const { records, highWatermark } = answer
+    return { batches: records ? validPrefix(records, offset) : [], resumesAt: -1, highWatermark }
   }
 
   /** Returns an error code if the broker refuses, and undefined if it does not answer. */

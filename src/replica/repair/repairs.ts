@@ -115,14 +115,13 @@ export class Repairs {
     return this.#options.config['odradek.auto.recover.enable'] ? undefined : lostStartOf(log)
   }
 
-  #acceptGaps({ damage, config, compactedTo, dir, repair }: Log, isConfirmed: boolean): void {
+  #acceptGaps({ damage, mayHaveGaps, dir, repair }: Log, isConfirmed: boolean): void {
     const gap = damage.ranges.find(({ mayBeCompacted }) => mayBeCompacted)
     if (gap === undefined || damage.isHalfCopied) return
-    const level = isCompacted(config) || compactedTo !== undefined ? 'info' : 'warn'
     const message = isConfirmed
       ? 'no replica has records in the unlisted gaps of a log; they count as the work of compaction'
       : 'no replica can check the unlisted gaps of a log; they count as the work of compaction, and odradek doctor lists them'
-    this.#options.logger[level](message, { dir, firstOffset: gap.start })
+    this.#options.logger[mayHaveGaps ? 'info' : 'warn'](message, { dir, firstOffset: gap.start })
     repair.acceptCompactedGaps({ isConfirmed })
   }
 
@@ -239,10 +238,9 @@ export class Repairs {
     const answered = copies?.answered ?? []
     const absent = replicas.length - 1 - answered.length
     // Gaps are usual in a compacted log, which cannot wait for every replica.
-    const isUsual = isCompacted(log.config) || log.compactedTo !== undefined
-    if (leader !== NO_LEADER && (absent === 0 || (isUsual && !copies?.silent.size)))
+    if (leader !== NO_LEADER && (absent === 0 || (log.mayHaveGaps && !copies?.silent.size)))
       this.#acceptGaps(log, answered.length > 0)
-    const isAcceptable = ({ mayBeCompacted }: DamagedRange) => mayBeCompacted && (isUsual || absent === 0)
+    const isAcceptable = ({ mayBeCompacted }: DamagedRange) => mayBeCompacted && (log.mayHaveGaps || absent === 0)
     if (!isHalfCopied && log.damage.ranges.every(isAcceptable)) return
     this.#noteUnanswered(partition, answered)
     if (absent > 0) return this.#report(partition, job, `no replica that answers has them; waiting for ${absent} more`)
@@ -273,11 +271,8 @@ export class Repairs {
     if (accepted.exists) {
       const { ranges } = accepted
       copies.mix()
-      await this.#repair(
-        partition,
-        copies,
-        log.damage.ranges.filter((range) => isAmong(range, ranges)),
-      )
+      const wanted = log.damage.ranges.filter((range) => isAmong(range, ranges))
+      await this.#repair(partition, copies, wanted)
       return accepted.remove()
     }
     const peers = this.#options.peers!

@@ -1,10 +1,7 @@
-import { batches } from '../../../protocol/records/batch.ts'
-import { giveBack } from '../../base/slabs.ts'
 import type { Log } from '../../log/log.ts'
+import { readCopies } from '../../log/operations/read/log-read.ts'
 import { type CopySource, pieceOf } from '../../log/state/damage/copies.ts'
 import type { DamagedRange } from '../../log/state/damage/log-damage.ts'
-
-const READ_BYTES = 1024 * 1024
 
 /** Returns the damaged ranges of which tiered storage has the beginning. */
 export async function uploadedDamage(log: Log): Promise<DamagedRange[]> {
@@ -24,14 +21,6 @@ export const storeCopies = (log: Log): CopySource => ({
   async read(offset, end) {
     const missing = { batches: [], next: end, isMissing: true }
     if (offset >= log.tiering.uploadedEnd()) return missing
-    const { records } = await log.tiering.read({
-      offset,
-      maxBytes: READ_BYTES,
-      upTo: log.logEndOffset,
-      minOneBatch: true,
-    })
-    const copy = Buffer.concat(records)
-    giveBack(records)
-    return pieceOf(log, [...batches(copy)], offset, end) ?? missing
+    return pieceOf(log, await readCopies(log.tiering, { offset, upTo: log.logEndOffset }), offset, end) ?? missing
   },
 })

@@ -225,7 +225,7 @@ class ReadPass {
       const read = this.#read(place)
       if (read instanceof Promise) {
         return read.then((result) => {
-          this.#take(result, this.#asked[place]!)
+          if (result !== undefined) this.#take(result, this.#asked[place]!)
           return this.#from(place + 1)
         })
       }
@@ -257,7 +257,7 @@ class ReadPass {
   }
 
   /** Reads one partition. Returns undefined if the fetch session has nothing new to send for the partition. */
-  #read(place: number): FetchPartitionResult | Promise<FetchPartitionResult> | undefined {
+  #read(place: number): FetchPartitionResult | Promise<FetchPartitionResult | undefined> | undefined {
     const request = this.#request
     const asked = this.#asked[place]!
     const partition = this.#manager.find(asked)
@@ -275,6 +275,14 @@ class ReadPass {
     const atEnd = this.#resultAtEnd(partition, asked)
     const refusal = atEnd === undefined ? this.#checkOffset(partition, asked) : undefined
     if (refusal !== undefined) return refusal
+    // This comes before any answer with a high watermark, which the follower would apply to its last records.
+    const isGap = isFollower(request) && endsInGap(partition, request.replicaId, asked)
+    if (isGap !== false) {
+      return Promise.resolve(isGap).then(
+        (is) => (is ? this.#demandCopy(partition, asked, asked.fetchOffset) : this.#read(place)),
+        (error: unknown) => this.#refuse(asked, errorCodeOf(error)),
+      )
+    }
     const read = atEnd ?? this.#readInRange(partition, asked)
     this.#onAccepted?.(place, partition)
     return read
@@ -487,8 +495,7 @@ class ReadPass {
     // began before that check became necessary, it may have returned file ranges instead. In that case, send nothing
     // and let the follower fetch again.
     if (records.some(isFileRange)) return empty
-    if (!missesDeletions(asked, buffersOf(records)) && !endsInGap(partition, this.#request.replicaId, asked))
-      return undefined
+    if (!missesDeletions(asked, buffersOf(records))) return undefined
     // Clients retry this error, whereas CORRUPT_MESSAGE would end them in the middle of a repair that succeeds.
     if (!isFollower(this.#request)) return this.#refuse(asked, ErrorCode.KAFKA_STORAGE_ERROR)
     return this.#demandCopy(partition, asked, asked.fetchOffset)

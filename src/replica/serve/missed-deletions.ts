@@ -4,12 +4,12 @@
 
 import { ProtocolError } from '../../../protocol/errors.ts'
 import { batches } from '../../../protocol/records/batch.ts'
-import { DiskError, unless } from '../../base/disk.ts'
-import { briefly, type Reading } from '../../log/files/disk-reader.ts'
-import type { Segment } from '../../log/segment/segment.ts'
-import { SuspectedDamage } from '../../log/segment/suspected-damage.ts'
+import { DiskError } from '../../base/disk.ts'
+import type { Log } from '../../log/log.ts'
+import { readCopies } from '../../log/operations/read/log-read.ts'
 import { hasGaps } from '../../log/state/purge.ts'
-import { isCompacted, isDeleted } from '../../log/topic-config.ts'
+import { isDeleted } from '../../log/topic-config.ts'
+import type { RemoteReplica } from '../isr/remote-replica.ts'
 import type { Partition } from '../partition.ts'
 import type { FetchPartition } from '../types.ts'
 
@@ -38,7 +38,7 @@ export function mayMissDeletions(
   if (fetchOffset >= log.purge.to) return false
   // A half-copied log may itself have a value and lack its tombstone (ADR 45).
   if (leaderState?.remote(replicaId)?.copyBeganAt === log.purge && !log.damage.isHalfCopied) return false
-  return isCompacted(log.config) || log.compactedTo !== undefined
+  return log.mayHaveGaps
 }
 
 /**
@@ -55,22 +55,22 @@ const isOutOfSync = ({ leaderState, elr }: Partition, replicaId: number): boolea
 /**
  * Returns whether a follower's log ends in a gap before a newer leader epoch. A copy of a compacted log cannot tell
  * where in that gap the epoch began, so the follower's last records may never have been committed.
- * Returns false if a brief look cannot tell, since most followers that return stand at the end of an epoch.
  */
-export function endsInGap(partition: Partition, replicaId: number, asked: FetchPartition): boolean {
-  const { log } = partition
+export function endsInGap(partition: Partition, replicaId: number, asked: FetchPartition): boolean | Promise<boolean> {
+  const { log, leaderState } = partition
   const { fetchOffset, lastFetchedEpoch } = asked
-  const last = fetchOffset - 1
-  if (lastFetchedEpoch < 0 || log.epochOf(fetchOffset) <= lastFetchedEpoch || log.damage.at(last)) return false
-  if (last < log.localLogStartOffset || last >= log.writtenEndOffset || !isOutOfSync(partition, replicaId)) return false
-  const segment = log.segments.findLast(({ baseOffset }) => baseOffset <= last)
-  const isUnreadable = (error: unknown) => error instanceof SuspectedDamage || error instanceof DiskError
-  return !segment || unless(isUnreadable, false, () => segment.readSync(briefly(lacks(segment, last))) ?? false)
+  if (!mayMissDeletions(partition, replicaId, asked) || !isOutOfSync(partition, replicaId)) return false
+  if (lastFetchedEpoch < 0 || log.epochOf(fetchOffset) <= lastFetchedEpoch) return false
+  const remote = leaderState!.remote(replicaId)!
+  if (fetchOffset <= log.localLogStartOffset || fetchOffset === remote.exactEpochEnd) return false
+  const damaged = log.damage.at(fetchOffset - 1)
+  return damaged ? log.damage.mayHideEpochGap(damaged) : isGapBefore(log, remote, fetchOffset)
 }
 
-function* lacks(segment: Segment, offset: number): Reading<boolean> {
-  const found = yield* segment.locate(offset)
-  return found === undefined || found.batch.baseOffset > offset
+async function isGapBefore(log: Log, remote: RemoteReplica, upTo: number): Promise<boolean> {
+  const [last] = await readCopies(log, { offset: upTo - 1, upTo, maxBytes: 1, failsFast: true })
+  if (last !== undefined) remote.exactEpochEnd = upTo
+  return last === undefined
 }
 
 /**
@@ -94,11 +94,12 @@ export function hasExaminedCopy(
 ): boolean {
   const remote = leaderState?.remote(replicaId)
   if (remote === undefined) return false
-  if (remote.copyCheck !== undefined) return remote.copyCheck === 'passed'
-  remote.copyCheck = 'running'
+  if (remote.copyCheck?.offset === fetchOffset) return remote.copyCheck.hasPassed
+  const check = { offset: fetchOffset, hasPassed: false }
+  remote.copyCheck = check
   log.repair.examineBelow(fetchOffset).then(
     () => {
-      remote.copyCheck = 'passed'
+      check.hasPassed = true
     },
     (error: unknown) => {
       if (!(error instanceof ProtocolError || error instanceof DiskError)) throw error

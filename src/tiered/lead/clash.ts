@@ -1,8 +1,9 @@
 // Two copies of a cluster give the same leader epochs to different records. Once a segment is listed, its epochs alone
 // say whether it has the records of a log, so one of the other copy could pass for the upload of this copy's records.
-import { BatchView, NO_LEADER_EPOCH } from '../../../protocol/records/batch.ts'
+import { type BatchView, NO_LEADER_EPOCH } from '../../../protocol/records/batch.ts'
 import { release } from '../../base/slabs.ts'
 import type { Log } from '../../log/log.ts'
+import { readCopies } from '../../log/operations/read/log-read.ts'
 import { isFiller } from '../../log/state/damage/copies.ts'
 import type { Catalog, RemoteSegment } from '../metadata/catalog.ts'
 import { epochAt, fillsGap, lastEpochOf, pieceAt } from '../metadata/lineage.ts'
@@ -43,9 +44,8 @@ export async function differsAt(
   log: Log,
   offset: number,
 ): Promise<boolean> {
-  const { records } = await log.read({ offset, maxBytes: 1, upTo: log.logEndOffset, minOneBatch: true })
-  if (records.length === 0) return false
-  const batch = BatchView.at(Buffer.concat(records))
+  const [batch] = await readCopies(log, { offset, maxBytes: 1, upTo: log.logEndOffset })
+  if (batch === undefined) return false
   // A loss that was given up says nothing against the segment of an earlier leader.
   if (isFiller(batch) && lastEpochOf(segment) < log.epochOf(Math.min(segment.endOffset, log.logEndOffset - 1)))
     return false

@@ -3,8 +3,9 @@ import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { batches } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
+import { AcceptedLoss } from '../../../src/log/state/damage/accepted-loss.ts'
 import { RESOURCE } from '../../../src/metadata/image.ts'
-import { clusterWithTopic, ROUNDS_MS } from '../cluster.ts'
+import { type Cluster, clusterWithTopic, ROUNDS_MS } from '../cluster.ts'
 
 /** The epoch of each offset. A dash is a batch that compaction has removed. */
 type Epochs = string
@@ -14,10 +15,15 @@ interface More {
   /** The leader's own epoch at offset 2. */
   knownEpoch?: number
   hasSparseIndex?: boolean
+  isThrottled?: boolean
+  /** The leader's batch that has a flipped bit, counted from 0. */
+  damagedBatch?: number
 }
 
-/** Lets broker 2 follow broker 1. Returns the reasons for which it has set records aside, and whether the logs agree. */
-async function follow(leader: Epochs, follower: Epochs, highWatermark: number, more: More = {}) {
+const VALUE_BYTES = 16_000
+
+/** Lets broker 2 follow broker 1. */
+async function clusterOf(leader: Epochs, follower: Epochs, highWatermark: number, more: More = {}) {
   let { isCutOff } = more
   const c = await clusterWithTopic({ brokers: 2, topic: { replicas: [1, 2], isr: [1], leader: -1 } })
   c.setConfig(RESOURCE.TOPIC, 't', 'cleanup.policy', 'compact')
@@ -27,7 +33,9 @@ async function follow(leader: Epochs, follower: Epochs, highWatermark: number, m
     for (const [baseOffset, epoch] of [...epochs].entries()) {
       if (at === 0 && baseOffset === 2 && more.knownEpoch) partition.log.assignEpoch(more.knownEpoch, baseOffset)
       if (epoch === '-') continue
-      const records = [{ timestamp: c.time.wallMs(), key: Buffer.of(baseOffset), value: Buffer.alloc(16_000, epoch) }]
+      const records = [
+        { timestamp: c.time.wallMs(), key: Buffer.of(baseOffset), value: Buffer.alloc(VALUE_BYTES, epoch) },
+      ]
       const bytes = buildBatch({ baseOffset, leaderEpoch: Number(epoch), records })
       partition.log.appendAsFollower(bytes, { leaderEpoch: 9 })
     }
@@ -42,8 +50,25 @@ async function follow(leader: Epochs, follower: Epochs, highWatermark: number, m
     isCutOff = false
     return { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }
   }
+  if (more.isThrottled) c.node(1).replicas.traffic.leaderQuota.throttles = () => true
+  const { log } = c.node(1).partition()
+  log.highWatermark = leader.length
+  c.node(1).logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+  if (more.damagedBatch !== undefined) {
+    const position = [...batches(c.bytes(1))][0]!.sizeInBytes * more.damagedBatch + VALUE_BYTES
+    c.node(1)
+      .disk.open(log.segments[0]!.path)
+      .write(position, [Buffer.of(9)])
+    await c.settled(log.repair.examine(log.segments[0]!))
+  }
   for (const id of [-1, -1, -1, 1]) c.change({ leader: id })
   await c.run(3 * ROUNDS_MS)
+  return c
+}
+
+/** Returns the reasons for which the follower has set records aside, and whether the logs agree. */
+async function follow(...args: Parameters<typeof clusterOf>) {
+  const c = await clusterOf(...args)
   const batchesOf = (id: number) =>
     [...batches(c.bytes(id))].map(({ baseOffset, crc }) => `${baseOffset} ${crc}`).join()
   const reasons = c.node(2).logs.environment.setAside.list()
@@ -66,10 +91,66 @@ t.test('they are if the leader has other records in their place, or has no such 
 t.test('a follower keeps no uncommitted record in the gap before an epoch', async (t) => {
   t.match(await follow('00-22', '000', 2), { isEqual: true })
   t.match(await follow('00--11', '00000', 2), { isEqual: true }, 'if its log is longer than the gap')
+  const long = '0'.repeat(50)
+  t.match(
+    await follow(`${long}-22`, `${long}0`, 50, { hasSparseIndex: true }),
+    { isEqual: true },
+    'with a sparse index',
+  )
 })
 
 t.test('it copies nothing anew if its last record is still there', async (t) => {
   t.same(await follow('0-022', '0-0', 1), { isEqual: true, reasons: [] })
   const long = '0'.repeat(50)
   t.same(await follow(`${long}22`, long, 50, { hasSparseIndex: true }), { isEqual: true, reasons: [] })
+})
+
+t.test('an answer without records does not raise the high watermark over such a record', async (t) => {
+  const c = await clusterOf('00-22', '000', 2, { isThrottled: true })
+  const { logEndOffset, highWatermark } = c.node(2).partition().log
+  t.same({ logEndOffset, highWatermark }, { logEndOffset: 0, highWatermark: 0 })
+})
+
+/** Returns the leader's log in the notation above, where an x is damage. */
+function leaderLog(c: Cluster): Epochs {
+  const { damage, logEndOffset } = c.node(1).partition().log
+  const epochs = new Map([...batches(c.bytes(1))].map((one) => [one.baseOffset, one.partitionLeaderEpoch]))
+  return Array.from({ length: logEndOffset }, (_, at) => (damage.at(at) ? 'x' : (epochs.get(at) ?? '-'))).join('')
+}
+
+t.test('a repair takes no uncommitted record from the gap before an epoch', async (t) => {
+  for (const [damagedBatch, log] of [
+    [1, '0x00-22'],
+    [3, '000xx22'],
+  ] as const) {
+    const c = await clusterOf('0000-22', '00000', 4, { damagedBatch })
+    t.same([leaderLog(c), c.registration().isr], [log, [1]])
+    t.match(c.node(1).partition().log.damage.obstacle, /from broker 2 .*accept-loss/)
+  }
+})
+
+t.test('it takes records there that are committed, or that a newer epoch follows', async (t) => {
+  for (const damagedBatch of [1, 3])
+    for (const [follower, highWatermark] of [
+      ['00000', 5],
+      ['000002', 0],
+    ] as const) {
+      const c = await clusterOf('0000-22', follower, highWatermark, { damagedBatch })
+      t.same([leaderLog(c), c.registration().isr.includes(2)], ['0000022', true], `${damagedBatch} ${follower}`)
+    }
+})
+
+t.test('it takes the last record of an epoch from any replica if no gap is near', async (t) => {
+  const c = await clusterOf('0000022', '00000', 2, { damagedBatch: 4 })
+  t.same([leaderLog(c), c.registration().isr.includes(2)], ['0000022', true])
+})
+
+t.test('a follower behind a later gap waits until an operator lets it supply the damaged record', async (t) => {
+  const c = await clusterOf('0000-2222-2', '00000', 5, { damagedBatch: 1 })
+  const { log } = c.node(1).partition()
+  t.same([leaderLog(c), c.registration().isr], ['0x00-2222-2', [1]])
+  t.match(log.damage.obstacle, /from broker 2 .*accept-loss/)
+  new AcceptedLoss(c.node(1).disk, log.dir).write(log.damage.ranges)
+  await c.run(20_000)
+  t.same([leaderLog(c), c.registration().isr], ['0000-2222-2', [1, 2]])
 })

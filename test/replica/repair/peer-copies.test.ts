@@ -4,8 +4,9 @@ import { filler } from '../../../src/log/state/damage/copies.ts'
 import type { Partition } from '../../../src/replica/partition.ts'
 import { PeerCopies } from '../../../src/replica/repair/peer-copies.ts'
 import type { PeerReader } from '../../../src/replica/repair/peer-reader.ts'
+import { HALF_COPIED } from '../../../src/replica/types.ts'
 import { batch, LogWorld } from '../../log/world.ts'
-import { storedAt } from '../world.ts'
+import { batch as batchOf, storedAt } from '../world.ts'
 
 t.test('a compacted log takes no copy from outside the ISR while an in-sync replica does not answer', async (t) => {
   const copy = { batches: [BatchView.at(batch())], resumesAt: -1 }
@@ -78,4 +79,24 @@ t.test('a replica that has missed one question of an attempt does not count as h
 t.test('a range in which all replicas have a gap is a gap, and is not missing', async (t) => {
   const after = [storedAt(3, 2)]
   t.strictSame(await damaged([after, after]).copies.read(0, 3), { batches: [], next: 3 })
+})
+
+t.test('a replica whose last batch has several records qualifies as soon as its own copy is complete', async (t) => {
+  const { log } = new LogWorld({ 'cleanup.policy': ['compact'] })
+  const whole = [storedAt(0), BatchView.at(batchOf(['a', 'b', 'c'], { baseOffset: 1, leaderEpoch: 0 }))]
+  log.appendAsFollower(Buffer.concat([storedAt(0).bytes, storedAt(4).bytes]), { leaderEpoch: 0 })
+  const lacking = new Map()
+  const referenceEnd = async (highWatermark: number) => {
+    const read = async (_id: number, _partition: unknown, offset: number) => ({
+      batches: whole.filter(({ lastOffset }) => lastOffset >= offset),
+      resumesAt: -1,
+      highWatermark,
+    })
+    const peers = { of: () => [1], read }
+    const copies = new PeerCopies({ log, isr: [1], replicas: [1, 2] } as never, peers as never, lacking)
+    await copies.plan([{ start: 0, end: 1 } as never])
+    return copies.reference?.end
+  }
+  await log.write()
+  t.same([await referenceEnd(HALF_COPIED), await referenceEnd(5)], [undefined, 4])
 })

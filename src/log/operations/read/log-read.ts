@@ -1,8 +1,8 @@
-import { BATCH_OVERHEAD, type BatchView } from '../../../../protocol/records/batch.ts'
+import { BATCH_OVERHEAD, type BatchView, batches } from '../../../../protocol/records/batch.ts'
 import { type Int64, toInt64 } from '../../../../protocol/records/integers.ts'
 import type { RecordView } from '../../../../protocol/records/record-view.ts'
 import { walkRecords } from '../../../../protocol/records/walk.ts'
-import { lend } from '../../../base/slabs.ts'
+import { giveBack, lend } from '../../../base/slabs.ts'
 import { headerAt, type Reading } from '../../files/disk-reader.ts'
 import type { OffsetPosition } from '../../segment/indexes/offset-index.ts'
 import type { AbortedTxn } from '../../segment/indexes/txn-index.ts'
@@ -294,4 +294,15 @@ export function abortedTransactions(
     }
   }
   return found
+}
+
+/** Reads batches that the caller may keep: by default about 1 MiB of them, and the first one whole. */
+export async function readCopies(
+  from: { read(options: ReadOptions): FetchSlice | Promise<FetchSlice> },
+  options: Pick<ReadOptions, 'offset' | 'upTo'> & Partial<ReadOptions>,
+): Promise<BatchView[]> {
+  const { records } = await from.read({ maxBytes: 1024 * 1024, minOneBatch: true, ...options })
+  const copy = Buffer.concat(records)
+  giveBack(records)
+  return [...batches(copy)]
 }

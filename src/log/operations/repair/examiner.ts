@@ -85,11 +85,8 @@ export class Examiner {
   /** Returns false also if a brief look cannot tell. */
   #agrees(offset: number): boolean {
     const segment = this.#log.segments.holding(offset)!
-    return unless(
-      (error) => error instanceof SuspectedDamage,
-      false,
-      () => segment.readSync(briefly(this.#compareEpoch(segment, offset))) ?? false,
-    )
+    const isSuspected = (error: unknown) => error instanceof SuspectedDamage
+    return unless(isSuspected, false, () => segment.readSync(briefly(this.#compareEpoch(segment, offset))) ?? false)
   }
 
   *#compareEpoch(segment: Segment, offset: number): Reading<boolean> {

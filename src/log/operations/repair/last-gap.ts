@@ -13,7 +13,8 @@ export async function endOfLastGap(log: Log): Promise<number | undefined> {
     const start = Math.min(damaged.end, end)
     const gapEnd = await lastGapIn(log, { start, end })
     // A gap in doubt may come to count as compaction, whereas damage stays until a copy replaces it.
-    if (gapEnd !== undefined || (damaged.mayBeCompacted && log.compactedTo !== undefined)) return gapEnd ?? start
+    const isInDoubt = damaged.mayBeCompacted && log.compactedTo !== undefined
+    if (gapEnd !== undefined || isInDoubt || log.damage.mayHideEpochGap(damaged)) return gapEnd ?? start
     end = damaged.start
   }
   return lastGapIn(log, { start: log.localLogStartOffset, end })

@@ -7,7 +7,6 @@ import type { Log } from '../../log.ts'
 import { walk } from '../../segment/locate.ts'
 import type { Segment } from '../../segment/segment.ts'
 import { isFiller } from '../../state/damage/copies.ts'
-import { isCompacted } from '../../topic-config.ts'
 
 /** What the header of a batch says of its content. */
 export interface Fingerprint extends Offsets {
@@ -32,8 +31,7 @@ export interface Digest extends Offsets {
 export function fingerprintOf(batch: BatchView, log: Log): Fingerprint {
   const { baseOffset: start, nextOffset: end, crc } = batch
   if (batch.magic !== 2) return { start, end, crc, kind: 'compacted' }
-  if (isFiller(batch) && !isCompacted(log.config) && log.compactedTo === undefined)
-    return { start, end, crc, kind: 'filler' }
+  if (isFiller(batch) && !log.mayHaveGaps) return { start, end, crc, kind: 'filler' }
   const isWhole = batch.recordCount === end - start && (batch.attributes & Attribute.DELETE_HORIZON) === 0
   return { start, end, crc, kind: isWhole ? 'records' : 'compacted' }
 }

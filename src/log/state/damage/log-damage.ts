@@ -9,6 +9,7 @@ import { type LogHome, SideFile } from '../../files/side-file.ts'
 import type { Segment } from '../../segment/segment.ts'
 import type { Segments } from '../../segment/segments.ts'
 import type { TruncatedBatches } from '../../segment/truncated-batches.ts'
+import type { LeaderEpochs } from '../side-files/leader-epochs.ts'
 import type { SegmentGaps } from '../side-files/segment-gaps.ts'
 import type { UncheckedGaps } from '../side-files/unchecked-gaps.ts'
 import { LostEnds } from './lost-ends.ts'
@@ -32,6 +33,7 @@ export const isAmong = ({ start, end }: Offsets, ranges: readonly Offsets[]): bo
 interface Parts {
   readonly segments: Segments
   readonly gaps: SegmentGaps
+  readonly epochs: LeaderEpochs
   readonly truncated?: TruncatedBatches | undefined
 }
 
@@ -111,6 +113,13 @@ export class LogDamage {
 
   at(offset: number): DamagedRange | undefined {
     return this.#ranges.find(({ start, end }) => start <= offset && offset < end)
+  }
+
+  /** Returns whether damage may cover a gap before a leader epoch. A copy lists a gap of its last segment that has any. */
+  mayHideEpochGap({ start, end, mayBeCompacted }: DamagedRange): boolean {
+    const { epochs, gaps, segments } = this.#parts
+    const mayHaveGap = mayBeCompacted || gaps.hasFrom(segments.holding(start)!.baseOffset)
+    return mayHaveGap && epochs.epochAt(start) !== epochs.epochAt(end)
   }
 
   noteRepair(range: RepairedRange): void {

@@ -155,7 +155,7 @@ export class SegmentGaps {
   /** Notes a gap that compaction has left. The next call to `save` writes it to the file. */
   allow(gap: Offsets): void {
     if (this.has(gap)) return
-    this.#legal = [...this.#legal.filter((legal) => !covers(gap, legal)), gap]
+    this.#legal = [...this.#legal.filter((legal) => !covers(gap, legal)), gap].sort((a, b) => a.end - b.end)
     this.#namesSegments = true
     this.#isUnsaved = true
   }

@@ -40,7 +40,7 @@ t.test("a new leader's gaps replace the one that was listed ahead, before its re
   for (const [offsets, expected] of [
     [[0, 1, 2, 6], '3-6'],
     [[0, 1], '3-6'],
-    [[0, 2], '3-6,1-2'],
+    [[0, 2], '1-2,3-6'],
     [[0, 1, 2, 3], ''],
     [[0, 1, 2, 3, 6], '4-6'],
     [[0, 1, 2, 3, 4, 5, 6, 9], '7-9'],
