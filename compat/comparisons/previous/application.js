@@ -227,6 +227,15 @@ export class Application {
     await eventually('all replicas are in sync', async () => (await isWhole()) || pass(500), WITHIN_MS)
   }
 
+  /** Waits until the first partition has this leader, and at least so many replicas in sync. */
+  ledBy(topic, broker, inSync = 1) {
+    const isLed = async () => {
+      const [{ leader, isrs }] = JSON.parse(await this.#kcat(['-LJ', '-t', topic])).topics[0].partitions
+      return leader === broker && isrs.length >= inSync
+    }
+    return eventually(`broker ${broker} leads`, isLed, WITHIN_MS)
+  }
+
   newKeys = (length) => Array.from({ length }, () => `${this.#keys++}`)
 
   expect(topic, record, times) {
@@ -251,8 +260,10 @@ export class Application {
     for (const key of keys) this.expect(topic, `${key} ${formerBytes}`, 0)
   }
 
-  async hasTombstones(topic) {
-    return /^-1$/m.test(await this.#kcat(['-Ceq', '-f', '%S\n', '-t', topic, '-o', 'beginning']))
+  /** Returns whether a value of this size is left. That of a tombstone is -1. */
+  async hasValueOf(topic, bytes) {
+    const sizes = await this.#kcat(['-Ceq', '-f', '%S\n', '-t', topic, '-o', 'beginning'])
+    return sizes.split('\n').includes(`${bytes}`)
   }
 
   write(topic, count, bytes, settings, filler) {

@@ -30,6 +30,7 @@ export const KNOWN = [
   'a backfill, three processes, no limit, plain, direct, one start, kill -9 during writes',
   'erased records, three processes, no limit, plain, direct, one start, kill -9 during writes',
   'a compacted topic, three processes, no limit, plain, direct, one start, a bit flips',
+  'a compacted topic, three processes, no limit, plain, direct, one start, a stale leader returns',
 ]
 
 /** A row's `needs` names rows of other tables, without which it makes no sense. One with `isOnlyKnown` is never drawn. */

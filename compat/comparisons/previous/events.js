@@ -1,7 +1,7 @@
 // What happens to broker 1 between the two halves of the work. `around` gets the second half as `work`.
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { globSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
+import { globSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import net from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as pass } from 'node:timers/promises'
@@ -129,6 +129,45 @@ export const EVENTS = {
           () => pass(2000),
         )
       await Promise.all([work(), eventually('the replica is repaired', isIntact, 60_000)])
+    },
+  },
+
+  /** Its uncommitted record lies in the gap before an epoch, whose start the next leader's copy cannot tell (ADR 14). */
+  'a stale leader returns': {
+    needs: ['three processes', 'a compacted topic'],
+    isOnlyKnown: true,
+    config: { 'broker.session.timeout.ms': 3000, 'broker.heartbeat.interval.ms': 500 },
+    async around(application, work) {
+      const { cluster } = application
+      const followers = cluster.programs.slice(1)
+      const [replaced, uncommitted] = application.newKeys(2)
+      const producer = await application.connect((kafka) => kafka.producer(), { brokers: [cluster.addresses[0]] })
+      const send = (key, acks) => producer.send({ topic: 'prices', acks, messages: [{ key, value: 'x' }] })
+      await send(replaced, -1)
+      for (const follower of followers) follower.signal('SIGSTOP')
+      // The first record answers the fetches that are still waiting.
+      for (const key of [replaced, uncommitted]) await send(key, 1)
+      application.expect('prices', `${uncommitted} 1`, 0)
+      const meanwhile = async () => {
+        for (const follower of followers) follower.signal('SIGCONT')
+        await application.ledBy('prices', 2)
+        // An idempotent producer would leave an empty batch, and so no gap.
+        await application.writeKeys('prices', [replaced], 2, { 'enable.idempotence': false })
+        await application.overwrite('prices', [replaced], 2, 3)
+        // These close the segment.
+        await application.write('prices', 1500, 900)
+        await eventually('the gap is there', async () => !(await application.hasValueOf('prices', 2)), 60_000)
+        const wipe = () => rmSync(join(cluster.dir, 'data-2', 'prices-0'), { recursive: true })
+        await cluster.restart({ at: 2, meanwhile: wipe })
+        await application.ledBy('prices', 2, 2)
+        await cluster.restart({ at: 1 })
+        await application.ledBy('prices', 3)
+      }
+      await cluster.restart({ by: 'SIGKILL', meanwhile })
+      await application.allInSync()
+      await application.odradek('elect', '--preferred', '--topic', 'prices')
+      await application.ledBy('prices', 1)
+      await work()
     },
   },
 

@@ -193,7 +193,7 @@ export const WORK = {
       const isClean = async () => {
         await app.write('carts', 1, 100)
         await pass(1000)
-        return !(await app.hasTombstones('carts'))
+        return !(await app.hasValueOf('carts', -1))
       }
       await eventually('the tombstones expire', isClean, 60_000)
     },
