@@ -557,6 +557,7 @@ class FileNode {
   unreadable: ByteRange | undefined
   /** True if `tamper` has shortened the file, which the program that has it open cannot know. */
   wasCut = false
+  tamperings = 0
   size = 0
   modifiedMs: number
   #ackableEnd = 0
@@ -587,6 +588,7 @@ class FileNode {
 
   tamper(content: Buffer, size: number): void {
     this.wasCut ||= size < this.size
+    this.tamperings++
     this.#synced = Buffer.from(content)
     this.#syncedSize = size
     this.revert('synced')
@@ -721,6 +723,8 @@ export class MemoryFile implements DiskFile {
   readonly #node: FileNode
   readonly life: number
   #closed = false
+  /** A bad disk does not change the pages that a read has just brought into the cache. */
+  #lastRead: { position: number; pages: Buffer; tamperings: number } | undefined
 
   constructor(disk: MemoryDisk, path: string, node: FileNode) {
     this.#disk = disk
@@ -758,6 +762,7 @@ export class MemoryFile implements DiskFile {
   read(position: number, into: Uint8Array): number {
     this.#check()
     this.#node.ensureReadable(this.path, position, into.length)
+    this.#lastRead = { position, pages: this.#node.pages(position, into.length), tamperings: this.#node.tamperings }
     return this.#node.read(position, into)
   }
 
@@ -770,7 +775,10 @@ export class MemoryFile implements DiskFile {
     this.#node.ensureReadable(this.path, position, length)
     if (this.#node.wasCut && position + length > this.#node.size)
       throw new DiskError('EIO', `cannot send ${this.path}: the file ends early`)
-    return this.#node.pages(position, length)
+    const read = this.#lastRead
+    const isCached = read && read.tamperings < this.#node.tamperings && read.position <= position
+    const cached = isCached ? read.pages.subarray(position - read.position).subarray(0, length) : undefined
+    return cached?.length === length ? cached : this.#node.pages(position, length)
   }
 
   async readAsync(position: number, into: Uint8Array): Promise<number> {

@@ -154,3 +154,13 @@ t.test(
     t.strictSame(durable(), ['/d/early: a'])
   },
 )
+
+t.test('a bad disk spares the pages of the last read until they are read again', async (t) => {
+  const disk = diskWith('/d/a', 'abcd')
+  const file = disk.open('/d/a') as MemoryFile
+  file.read(1, Buffer.alloc(2))
+  disk.tamper('/d/a', Buffer.from('wxyz'))
+  t.same([`${file.pages(1, 2)}`, `${file.pages(0, 4)}`], ['bc', 'wxyz'])
+  file.read(1, Buffer.alloc(2))
+  t.equal(`${file.pages(1, 2)}`, 'xy')
+})

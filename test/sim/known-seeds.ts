@@ -59,6 +59,7 @@ export const KNOWN = {
       'a truncated batch passed as intact': [10000413, 15601658],
       'the retry of the batch before an accepted loss was refused': [15601451],
       'the faults went beyond what any node can decide': [15601280, 15601862, 15603160, 15650852],
+      'a bad disk changed the cached pages between their check and their sendfile': [15670197],
       'a hand-over reported damage on a healthy log': [10020266],
       'a search by time found nothing during a change of leader': [10040417],
       'a checker blamed a node for an injected fault': [
