@@ -82,7 +82,10 @@ export class LeaderState {
    * because the followers could have fetched stale records from that broker.
    */
   forgetCopies(): void {
-    for (const remote of this.#remotes.values()) remote.copyBeganAt = undefined
+    for (const remote of this.#remotes.values()) {
+      remote.copyBeganAt = undefined
+      remote.checkedEnd = Number.POSITIVE_INFINITY
+    }
   }
 
   /**

@@ -40,7 +40,7 @@ export class FollowerAppender {
       if (hasUnexplainedGap(partition, records, highWatermark)) {
         // The buffer of the response is reused while the other replicas are asked.
         const fetched = validateForFollower(Buffer.from(records), 0, state.leaderEpoch)
-        this.#schedule.hold(state, this.#appendWithGaps(state, fetched))
+        this.#schedule.hold(state, this.#appendWithGaps({ state, answer }, fetched))
         return true
       }
       if (state.earlierStart(records) !== undefined) {
@@ -80,13 +80,15 @@ export class FollowerAppender {
     if (answered.state.fetchOffset > fetchOffset) this.applyLeaderOffsets(answered)
   }
 
-  async #appendWithGaps(state: FetchState, fetched: readonly BatchView[]): Promise<void> {
+  async #appendWithGaps({ state, answer }: Answered, fetched: readonly BatchView[]): Promise<void> {
     const { fetchOffset } = state
     this.#schedule.backOff(state)
     const { records, refusal } = await checkGaps(this.#context.peers, state, fetched)
     if (!this.#schedule.isCurrent(state) || state.fetchOffset !== fetchOffset) return
     if (refusal !== undefined) this.#schedule.refuse(state, refusal)
     if (records !== undefined) await this.#appendLater(state, records)
+    // A fetch session does not repeat a high watermark that it has sent.
+    if (state.fetchOffset > fetchOffset) this.applyLeaderOffsets({ state, answer })
   }
 
   /** Appends after the syncs for which the append would block. The partition must be held meanwhile. */

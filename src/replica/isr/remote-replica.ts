@@ -41,8 +41,8 @@ export class RemoteReplica {
   copyBeganAt: Purge | undefined
   /** The state of the leader's check of its own log, before it makes this follower copy the log anew. */
   copyCheck: { readonly offset: Offset; hasPassed: boolean } | undefined
-  /** An end of a leader epoch at which this follower has stood, and at which a batch of the leader's log ends. */
-  exactEpochEnd: Offset | undefined
+  /** The follower's log did not end in a gap before an epoch at this offset. Its later records are from this leader. */
+  checkedEnd: Offset = Number.POSITIVE_INFINITY
   #quiet: QuietFetch | undefined
   #lastCaughtUpMs: number
   #lastFetchMs = Number.NEGATIVE_INFINITY

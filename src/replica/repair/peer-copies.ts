@@ -46,7 +46,7 @@ export class PeerCopies implements CopySource {
 
   /** Returns the ranges that this source can repair without mixing two compacted logs, and chooses the reference. */
   async plan(ranges: readonly DamagedRange[]): Promise<DamagedRange[]> {
-    const { log } = this.#partition
+    const { log, isr, replicas } = this.#partition
     const held: DamagedRange[] = []
     const gapless: DamagedRange[] = []
     let end = 0
@@ -59,7 +59,7 @@ export class PeerCopies implements CopySource {
     }
     this.#takesGaps = false
     if (held.length === 0 || !log.mayHaveGaps) return held
-    const ownEnd = await endOfLastGap(log)
+    const ownEnd = await endOfLastGap(log, isr.length < replicas.length)
     end = Math.max(end, ownEnd ?? 0)
     if (end <= log.logStartOffset) return held
     const holders = [...this.suppliers]
@@ -105,8 +105,8 @@ export class PeerCopies implements CopySource {
   }
 
   async #readAnywhere(offset: number, end: number): Promise<Piece> {
-    const partition = this.#partition
-    const asked = new Set([...this.suppliers, ...this.#peers.of(partition)])
+    const { log, replicas } = this.#partition
+    const asked = new Set([...this.suppliers, ...this.#peers.of(this.#partition)])
     for (const id of this.#alwaysLive) if (!asked.has(id)) this.#alwaysLive.delete(id)
     let isWithheld = false
     const withoutRecords: Offer[] = []
@@ -117,17 +117,17 @@ export class PeerCopies implements CopySource {
       if (piece === undefined) continue
       const trusted = this.#trustedPart(piece, offset)
       if (trusted !== undefined) return this.#take(trusted, brokerId)
-      if (partition.log.mayHaveGaps && !piece.batches.some(isFiller)) isWithheld = true
+      if (log.mayHaveGaps && !piece.batches.some(isFiller)) isWithheld = true
       else withoutRecords.push({ piece, brokerId })
     }
     // A gap or a filler may hide records that an absent replica still has.
-    const haveAllAnswered = this.silent.size === 0 && asked.size >= partition.replicas.length - 1
+    const haveAllAnswered = this.silent.size === 0 && asked.size >= replicas.length - 1
     if (withoutRecords.length === 0 || isWithheld || !haveAllAnswered) return { batches: [], next, isMissing: true }
     const pieces = withoutRecords.map(({ piece }) => piece)
     const { piece, brokerId } = withoutRecords.sort((a, b) => firstRecordOf(a.piece) - firstRecordOf(b.piece))[0]!
     const agreedEnd = Math.min(...pieces.flatMap((other) => [other.next, firstSkipped(piece.batches, other.batches)]))
     const agreed = batchesBelow(piece.batches, agreedEnd)
-    return this.#take(pieceOf(partition.log, agreed, offset, next) ?? { batches: [], next }, brokerId)
+    return this.#take(pieceOf(log, agreed, offset, next) ?? { batches: [], next }, brokerId)
   }
 
   /** A replica outside the ISR may still have deleted keys, so it does not stand in for one that is slow or yet to be elected. */

@@ -233,7 +233,6 @@ export class Repairs {
   async #withoutCopy(partition: Partition, job: Job, copies: PeerCopies | undefined): Promise<void> {
     const { log, leader, replicas } = partition
     if (log.isClosed) return
-    const { isHalfCopied } = log.damage
     if (copies?.passedOver.size) return this.#withoutReference(partition, job, copies)
     const answered = copies?.answered ?? []
     const absent = replicas.length - 1 - answered.length
@@ -241,7 +240,7 @@ export class Repairs {
     if (leader !== NO_LEADER && (absent === 0 || (log.mayHaveGaps && !copies?.silent.size)))
       this.#acceptGaps(log, answered.length > 0)
     const isAcceptable = ({ mayBeCompacted }: DamagedRange) => mayBeCompacted && (log.mayHaveGaps || absent === 0)
-    if (!isHalfCopied && log.damage.ranges.every(isAcceptable)) return
+    if (!log.damage.isHalfCopied && log.damage.ranges.every(isAcceptable)) return
     this.#noteUnanswered(partition, answered)
     if (absent > 0) return this.#report(partition, job, `no replica that answers has them; waiting for ${absent} more`)
     return this.#awaitOperator(partition, job)
@@ -285,7 +284,7 @@ export class Repairs {
     const others = peers.othersOf(partition)
     log.damage.noteUnanswered([...copies.passedOver, ...replicas.filter((id) => !others.includes(id))])
     const command = acceptLossCommand(dirname(log.dir), log)
-    const reason = `no replica that answers has the whole compacted log; to take the records from broker ${[...copies.passedOver].join(', ')} although deleted keys may return, run "${command}"`
+    const reason = `no replica that answers has the whole compacted log, so start any that is down; to take the records from broker ${[...copies.passedOver].join(', ')} although deleted keys may return and uncommitted records appear, run "${command}"`
     this.#report(partition, job, reason)
   }
 

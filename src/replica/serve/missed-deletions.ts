@@ -24,6 +24,7 @@ export function noteEmptyFollower({ leaderState, log }: Partition, replicaId: nu
   if (remote === undefined) return
   remote.copyBeganAt = log.purge
   remote.copyCheck = undefined
+  remote.checkedEnd = asked.fetchOffset
 }
 
 /**
@@ -59,18 +60,21 @@ const isOutOfSync = ({ leaderState, elr }: Partition, replicaId: number): boolea
 export function endsInGap(partition: Partition, replicaId: number, asked: FetchPartition): boolean | Promise<boolean> {
   const { log, leaderState } = partition
   const { fetchOffset, lastFetchedEpoch } = asked
-  if (!mayMissDeletions(partition, replicaId, asked) || !isOutOfSync(partition, replicaId)) return false
-  if (lastFetchedEpoch < 0 || log.epochOf(fetchOffset) <= lastFetchedEpoch) return false
-  const remote = leaderState!.remote(replicaId)!
-  if (fetchOffset <= log.localLogStartOffset || fetchOffset === remote.exactEpochEnd) return false
+  if (fetchOffset >= log.purge.to || fetchOffset <= log.localLogStartOffset || lastFetchedEpoch < 0) return false
+  const remote = leaderState?.remote(replicaId)
+  if (remote === undefined || fetchOffset >= remote.checkedEnd || !isOutOfSync(partition, replicaId)) return false
   const damaged = log.damage.at(fetchOffset - 1)
-  return damaged ? log.damage.mayHideEpochGap(damaged) : isGapBefore(log, remote, fetchOffset)
+  if (damaged !== undefined) return lastFetchedEpoch < log.epochOf(damaged.end) && log.damage.mayHideEpochGap(damaged)
+  const rest = { start: fetchOffset - 1, end: log.logEndOffset, mayBeCompacted: log.mayHaveGaps }
+  return log.damage.mayHideEpochGap(rest) && isGapBefore(log, remote, asked)
 }
 
-async function isGapBefore(log: Log, remote: RemoteReplica, upTo: number): Promise<boolean> {
-  const [last] = await readCopies(log, { offset: upTo - 1, upTo, maxBytes: 1, failsFast: true })
-  if (last !== undefined) remote.exactEpochEnd = upTo
-  return last === undefined
+async function isGapBefore(log: Log, remote: RemoteReplica, asked: FetchPartition): Promise<boolean> {
+  const offset = asked.fetchOffset - 1
+  const [next] = await readCopies(log, { offset, upTo: log.logEndOffset, maxBytes: 1, failsFast: true })
+  const isGap = next !== undefined && next.baseOffset > offset && next.partitionLeaderEpoch > asked.lastFetchedEpoch
+  if (!isGap) remote.checkedEnd = asked.fetchOffset
+  return isGap
 }
 
 /**

@@ -16,17 +16,27 @@ interface More {
   knownEpoch?: number
   hasSparseIndex?: boolean
   isThrottled?: boolean
+  policy?: string
   /** The leader's batch that has a flipped bit, counted from 0. */
   damagedBatch?: number
 }
 
 const VALUE_BYTES = 16_000
 
+async function damage(c: Cluster, id: number, places: number[]) {
+  const { disk, logs } = c.node(id)
+  const { log } = c.node(id).partition()
+  const { sizeInBytes } = [...batches(c.bytes(id))][0]!
+  logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+  for (const place of places) disk.open(log.segments[0]!.path).write(sizeInBytes * place + VALUE_BYTES, [Buffer.of(9)])
+  await c.settled(log.repair.examine(log.segments[0]!))
+}
+
 /** Lets broker 2 follow broker 1. */
 async function clusterOf(leader: Epochs, follower: Epochs, highWatermark: number, more: More = {}) {
   let { isCutOff } = more
   const c = await clusterWithTopic({ brokers: 2, topic: { replicas: [1, 2], isr: [1], leader: -1 } })
-  c.setConfig(RESOURCE.TOPIC, 't', 'cleanup.policy', 'compact')
+  c.setConfig(RESOURCE.TOPIC, 't', 'cleanup.policy', more.policy ?? 'compact')
   if (more.hasSparseIndex) c.setConfig(RESOURCE.TOPIC, 't', 'index.interval.bytes', String(2 ** 20))
   for (const [at, epochs] of [leader, follower].entries()) {
     const partition = c.nodes[at]!.partition()
@@ -43,7 +53,8 @@ async function clusterOf(leader: Epochs, follower: Epochs, highWatermark: number
     await c.time.settle()
   }
   // So it is after a start.
-  Object.defineProperty(c.node(1).partition().log, 'purge', { value: { to: leader.length } })
+  for (const [at, { length }] of [leader, follower].entries())
+    Object.defineProperty(c.nodes[at]!.partition().log, 'purge', { value: { to: length } })
   c.node(2).partition().log.highWatermark = highWatermark
   c.node(2).onAnswer = ({ digest }) => {
     if (!isCutOff || digest.end < 0) return {}
@@ -54,13 +65,7 @@ async function clusterOf(leader: Epochs, follower: Epochs, highWatermark: number
   const { log } = c.node(1).partition()
   log.highWatermark = leader.length
   c.node(1).logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
-  if (more.damagedBatch !== undefined) {
-    const position = [...batches(c.bytes(1))][0]!.sizeInBytes * more.damagedBatch + VALUE_BYTES
-    c.node(1)
-      .disk.open(log.segments[0]!.path)
-      .write(position, [Buffer.of(9)])
-    await c.settled(log.repair.examine(log.segments[0]!))
-  }
+  if (more.damagedBatch !== undefined) await damage(c, 1, [more.damagedBatch])
   for (const id of [-1, -1, -1, 1]) c.change({ leader: id })
   await c.run(3 * ROUNDS_MS)
   return c
@@ -91,6 +96,8 @@ t.test('they are if the leader has other records in their place, or has no such 
 t.test('a follower keeps no uncommitted record in the gap before an epoch', async (t) => {
   t.match(await follow('00-22', '000', 2), { isEqual: true })
   t.match(await follow('00--11', '00000', 2), { isEqual: true }, 'if its log is longer than the gap')
+  for (const leader of ['00-22', '00--22'])
+    t.match(await follow(leader, '000', 2, { policy: 'delete' }), { isEqual: true }, 'if compaction is switched off')
   const long = '0'.repeat(50)
   t.match(
     await follow(`${long}-22`, `${long}0`, 50, { hasSparseIndex: true }),
@@ -105,10 +112,20 @@ t.test('it copies nothing anew if its last record is still there', async (t) => 
   t.same(await follow(`${long}22`, long, 50, { hasSparseIndex: true }), { isEqual: true, reasons: [] })
 })
 
+t.test(
+  'a follower has the high watermark after it has checked the gaps of a topic that is not compacted',
+  async (t) => {
+    const c = await clusterOf('00-22', '00', 2, { policy: 'delete' })
+    t.match(c.node(2).partition().log, { logEndOffset: 5, highWatermark: 5 })
+  },
+)
+
 t.test('an answer without records does not raise the high watermark over such a record', async (t) => {
-  const c = await clusterOf('00-22', '000', 2, { isThrottled: true })
-  const { logEndOffset, highWatermark } = c.node(2).partition().log
-  t.same({ logEndOffset, highWatermark }, { logEndOffset: 0, highWatermark: 0 })
+  for (const leader of ['00-22', '00--22']) {
+    const c = await clusterOf(leader, '000', 2, { isThrottled: true })
+    const { logEndOffset, highWatermark } = c.node(2).partition().log
+    t.same({ logEndOffset, highWatermark }, { logEndOffset: 0, highWatermark: 0 }, leader)
+  }
 })
 
 /** Returns the leader's log in the notation above, where an x is damage. */
@@ -153,4 +170,14 @@ t.test('a follower behind a later gap waits until an operator lets it supply the
   new AcceptedLoss(c.node(1).disk, log.dir).write(log.damage.ranges)
   await c.run(20_000)
   t.same([leaderLog(c), c.registration().isr], ['0000-2222-2', [1, 2]])
+})
+
+t.test('in-sync replicas repair each other around the ends of epochs', async (t) => {
+  const c = await clusterOf('0-00001122', '0-00001122', 10)
+  c.change({ leader: -1 })
+  await damage(c, 1, [2, 6])
+  await damage(c, 2, [4])
+  c.change({ leader: 1 })
+  await c.run(20_000)
+  t.same([leaderLog(c), c.node(2).partition().log.damage.ranges], ['0-00001122', []])
 })

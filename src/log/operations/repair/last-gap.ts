@@ -5,16 +5,17 @@ import { eachFingerprint, type Fingerprint } from '../scrub/digest.ts'
 /**
  * Returns the offset from which the log has every tombstone and marker, or undefined if it shows no trace of compaction.
  * After a start `log.purge` is only an upper bound, so this reads batch headers.
+ * @param hasStale true if a replica is outside the ISR, whose uncommitted records may fit into damage
  * @throws ProtocolError if it meets new damage, or the log changes meanwhile
  */
-export async function endOfLastGap(log: Log): Promise<number | undefined> {
+export async function endOfLastGap(log: Log, hasStale: boolean): Promise<number | undefined> {
   let end = Math.min(log.purge.to, log.logEndOffset)
   for (const damaged of log.damage.ranges.filter(({ start }) => start < end).toReversed()) {
     const start = Math.min(damaged.end, end)
     const gapEnd = await lastGapIn(log, { start, end })
     // A gap in doubt may come to count as compaction, whereas damage stays until a copy replaces it.
     const isInDoubt = damaged.mayBeCompacted && log.compactedTo !== undefined
-    if (gapEnd !== undefined || isInDoubt || log.damage.mayHideEpochGap(damaged)) return gapEnd ?? start
+    if (gapEnd !== undefined || isInDoubt || (hasStale && log.damage.mayHideEpochGap(damaged))) return gapEnd ?? start
     end = damaged.start
   }
   return lastGapIn(log, { start: log.localLogStartOffset, end })

@@ -115,10 +115,10 @@ export class LogDamage {
     return this.#ranges.find(({ start, end }) => start <= offset && offset < end)
   }
 
-  /** Returns whether damage may cover a gap before a leader epoch. A copy lists a gap of its last segment that has any. */
-  mayHideEpochGap({ start, end, mayBeCompacted }: DamagedRange): boolean {
+  /** Returns whether a range may have a gap before a leader epoch. A copy lists a gap of its last segment that has any. */
+  mayHideEpochGap({ start, end, mayBeCompacted }: Offsets & { mayBeCompacted: boolean }): boolean {
     const { epochs, gaps, segments } = this.#parts
-    const mayHaveGap = mayBeCompacted || gaps.hasFrom(segments.holding(start)!.baseOffset)
+    const mayHaveGap = mayBeCompacted || gaps.hasFrom(segments.holding(start)?.baseOffset ?? 0)
     return mayHaveGap && epochs.epochAt(start) !== epochs.epochAt(end)
   }
 
