@@ -105,7 +105,7 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
       { file: 'src/replica/follow/gap-check.ts', find: '!hasGaps(taken, offset)', replace: 'true' },
       {
         file: 'src/replica/repair/peer-copies.ts',
-        find: 'batchesBelow(piece.batches, agreedEnd)',
+        find: 'batchesBelow(piece.batches, Math.min(...ends))',
         replace: 'piece.batches',
       },
     ],

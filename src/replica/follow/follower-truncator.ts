@@ -53,16 +53,15 @@ export class FollowerTruncator {
       const { log } = state.partition
       const truncation = truncationForDivergence(log, answer.divergingEpoch, state.fetchOffset)
       if (!this.#schedule.isCurrent(state)) continue
-      if (truncation.kind === 'cut' && mayLackEpoch(state.partition, answer, truncation.to))
-        this.#hold(state, this.#cutCommitted(state, truncation.to))
+      const gap = truncation.kind === 'cut' && explainingGap(state.partition, answer, truncation.to)
+      if (gap) this.#hold(state, this.#cutCommitted(state, truncation.to, gap))
       else this.#truncate(state, truncation, seemsRefetched(log, answer) ? 'refetched' : undefined)
     }
   }
 
   /** The records are not lost if compaction has left nothing of them, and thus nothing of their epoch (ADR 14). */
-  async #cutCommitted(state: FetchState, to: number): Promise<void> {
-    const { partition } = state
-    const isGap = await isGapOfLeader(partition, this.#context.peers, { start: to, end: partition.log.highWatermark })
+  async #cutCommitted(state: FetchState, to: number, gap: Offsets): Promise<void> {
+    const isGap = await isGapOfLeader(state.partition, this.#context.peers, gap)
     if (!this.#schedule.isCurrent(state)) return
     if (isGap === 'later') this.#schedule.retrySoon(state)
     else await this.#run(state, { kind: 'cut', to }, isGap ? 'compacted' : undefined)
@@ -168,6 +167,16 @@ export class FollowerTruncator {
     else this.#context.logger.debug('log truncated', fields)
     this.#context.changed(partition)
   }
+}
+
+/** Returns the offsets at which a gap in the leader's log would explain a cut of committed records without any loss. */
+function explainingGap(partition: Partition, answer: PartitionAnswer, to: number): Offsets | undefined {
+  const { log, mayExceedLeader } = partition
+  if (mayLackEpoch(partition, answer, to)) return { start: to, end: log.highWatermark }
+  // The leader's copy may be from a time when the topic was compacted, of which this log has no trace.
+  const mayBeDemand = answer.divergingEpoch.endOffset === 0 && answer.highWatermark >= log.logEndOffset
+  if (!mayBeDemand || mayExceedLeader || log.highWatermark === 0 || seemsRefetched(log, answer)) return undefined
+  return { start: log.logEndOffset - 1, end: log.logEndOffset }
 }
 
 /** Returns whether a cut of committed records may only be due to a leader epoch that the leader has never seen. */

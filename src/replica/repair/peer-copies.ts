@@ -46,9 +46,8 @@ export class PeerCopies implements CopySource {
 
   /** Returns the ranges that this source can repair without mixing two compacted logs, and chooses the reference. */
   async plan(ranges: readonly DamagedRange[]): Promise<DamagedRange[]> {
-    const { log, isr, replicas } = this.#partition
-    const held: DamagedRange[] = []
-    const gapless: DamagedRange[] = []
+    const { log, isr } = this.#partition
+    const [held, gapless]: [DamagedRange[], DamagedRange[]] = [[], []]
     let end = 0
     for (const range of ranges) {
       const isGapless = await this.#hasPartOf(range, false)
@@ -59,7 +58,8 @@ export class PeerCopies implements CopySource {
     }
     this.#takesGaps = false
     if (held.length === 0 || !log.mayHaveGaps) return held
-    const ownEnd = await endOfLastGap(log, isr.length < replicas.length)
+    const hasStale = this.answered.some((id) => !isr.includes(id))
+    const ownEnd = await endOfLastGap(log, hasStale)
     end = Math.max(end, ownEnd ?? 0)
     if (end <= log.logStartOffset) return held
     const holders = [...this.suppliers]
@@ -123,17 +123,17 @@ export class PeerCopies implements CopySource {
     // A gap or a filler may hide records that an absent replica still has.
     const haveAllAnswered = this.silent.size === 0 && asked.size >= replicas.length - 1
     if (withoutRecords.length === 0 || isWithheld || !haveAllAnswered) return { batches: [], next, isMissing: true }
-    const pieces = withoutRecords.map(({ piece }) => piece)
     const { piece, brokerId } = withoutRecords.sort((a, b) => firstRecordOf(a.piece) - firstRecordOf(b.piece))[0]!
-    const agreedEnd = Math.min(...pieces.flatMap((other) => [other.next, firstSkipped(piece.batches, other.batches)]))
-    const agreed = batchesBelow(piece.batches, agreedEnd)
+    const ends = withoutRecords.flatMap(({ piece: other }) => [other.next, firstSkipped(piece.batches, other.batches)])
+    const agreed = batchesBelow(piece.batches, Math.min(...ends))
     return this.#take(pieceOf(log, agreed, offset, next) ?? { batches: [], next }, brokerId)
   }
 
-  /** A replica outside the ISR may still have deleted keys, so it does not stand in for one that is slow or yet to be elected. */
+  /** A replica outside the ISR may still have deleted keys, so it stands in for none that is slow or unelected, nor joins late. */
   #mustWaitForIsr(brokerId: number): boolean {
     const { isr, log } = this.#partition
-    return log.mayHaveGaps && !isr.includes(brokerId) && (isr.length === 0 || isr.some((id) => this.silent.has(id)))
+    const isEarly = isr.length === 0 || isr.some((id) => this.silent.has(id))
+    return log.mayHaveGaps && !isr.includes(brokerId) && (isEarly || !this.#alwaysLive.has(brokerId))
   }
 
   async #copyOn(brokerId: number, offset: number): Promise<PeerCopy | undefined> {

@@ -17,6 +17,8 @@ interface More {
   hasSparseIndex?: boolean
   isThrottled?: boolean
   policy?: string
+  /** A third replica is down. */
+  hasAbsent?: boolean
   /** The leader's batch that has a flipped bit, counted from 0. */
   damagedBatch?: number
 }
@@ -35,7 +37,12 @@ async function damage(c: Cluster, id: number, places: number[]) {
 /** Lets broker 2 follow broker 1. */
 async function clusterOf(leader: Epochs, follower: Epochs, highWatermark: number, more: More = {}) {
   let { isCutOff } = more
-  const c = await clusterWithTopic({ brokers: 2, topic: { replicas: [1, 2], isr: [1], leader: -1 } })
+  const replicas = more.hasAbsent ? [1, 2, 3] : [1, 2]
+  const c = await clusterWithTopic({ brokers: replicas.length, topic: { replicas, isr: [1], leader: -1 } })
+  if (more.hasAbsent) {
+    c.kill(3)
+    c.fence(3)
+  }
   c.setConfig(RESOURCE.TOPIC, 't', 'cleanup.policy', more.policy ?? 'compact')
   if (more.hasSparseIndex) c.setConfig(RESOURCE.TOPIC, 't', 'index.interval.bytes', String(2 ** 20))
   for (const [at, epochs] of [leader, follower].entries()) {
@@ -85,6 +92,11 @@ t.test('committed records of an epoch that compaction has removed are not report
   t.same(await follow('00--22', '0011', 4), refetched)
   t.same(await follow('00--22', '00111', 3), refetched, 'with an uncommitted rest')
   t.same(await follow('00--22', '0011', 4, { isCutOff: true }), refetched, 'if the leader does not answer at first')
+})
+
+t.test('nor are those in a gap of a topic that is no longer compacted', async (t) => {
+  t.same(await follow('0000-22', '00000', 5, { policy: 'delete' }), { isEqual: true, reasons: ['refetched'] })
+  t.same(await follow('2222222', '00000', 5, { policy: 'delete' }), { isEqual: true, reasons: ['diverged'] })
 })
 
 t.test('they are if the leader has other records in their place, or has no such offsets', async (t) => {
@@ -173,7 +185,7 @@ t.test('a follower behind a later gap waits until an operator lets it supply the
 })
 
 t.test('in-sync replicas repair each other around the ends of epochs', async (t) => {
-  const c = await clusterOf('0-00001122', '0-00001122', 10)
+  const c = await clusterOf('0-00001122', '0-00001122', 10, { hasAbsent: true })
   c.change({ leader: -1 })
   await damage(c, 1, [2, 6])
   await damage(c, 2, [4])

@@ -5,7 +5,7 @@ import { eachFingerprint, type Fingerprint } from '../scrub/digest.ts'
 /**
  * Returns the offset from which the log has every tombstone and marker, or undefined if it shows no trace of compaction.
  * After a start `log.purge` is only an upper bound, so this reads batch headers.
- * @param hasStale true if a replica is outside the ISR, whose uncommitted records may fit into damage
+ * @param hasStale true if a replica outside the ISR answers, since its uncommitted records may fit into damage
  * @throws ProtocolError if it meets new damage, or the log changes meanwhile
  */
 export async function endOfLastGap(log: Log, hasStale: boolean): Promise<number | undefined> {
