@@ -20,6 +20,7 @@ export const KNOWN = {
       "a group's committed epoch was behind its log": [9087],
       'a follower of a compacted log ignored its leader epochs': [9840080],
       'a follower reported a loss, since its leader had never seen a compacted epoch': [15663130],
+      'records that another program had deleted before its crash were reported as lost': [15673012],
     },
     reaches: [
       'rebalances of a classic group during a failover',

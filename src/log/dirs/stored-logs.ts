@@ -90,6 +90,7 @@ export function readFacts(disk: Disk, dir: StoredDir, { clean, hadTiering }: { c
     // Tiered logs are always listed, and others only if they begin inside a segment. After a clean shutdown, a start
     // below the first segment that nothing explains is taken for a hole, which gives no records up either.
     mayBeTiered: logStarts.get(key) === 0 || (logStarts.has(key) && (!clean || hadTiering)),
+    isStartFromOthers: dir.wasFromOthers('logStart'),
     isCompactedByOthers: dir.wasFromOthers('compaction'),
     ...(compactions.has(key) && { compactedTo: compactions.get(key)! }),
     ...(highWatermarks.has(key) && { highWatermark: highWatermarks.get(key)! }),

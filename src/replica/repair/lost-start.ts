@@ -62,8 +62,7 @@ export async function followRetention(peers: PeerReader, partition: Partition): 
  */
 export function takeStart({ log, leaderState }: Partition, fetched: number): boolean {
   if (log.startDoubtedTo <= log.logStartOffset || log.isTiered || !isDeleted(log.config)) return false
+  const start = Math.min(fetched, leaderState!.followersStart, log.startDoubtedTo)
   // The log has reported a failure of its disk.
-  return unlessFailed(false, () =>
-    log.advanceLogStart(Math.min(fetched, leaderState!.followersStart, log.startDoubtedTo)),
-  )
+  return unlessFailed(false, () => log.advanceLogStart(start))
 }

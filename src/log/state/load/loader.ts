@@ -131,23 +131,19 @@ class Loader {
     const recovery = new Recovery(survey, this.#producers, this.#options.config)
     const isReplayed = yield* recovery.run()
     this.#hasCutRecords = recovery.hasCutRecords
-    if (this.#segments.count > 0 && this.#readEndOffset() < survey.checkpointedStart) this.#dropAll()
+    if (this.#segments.count > 0 && this.#segments.active.readEndOffset() < survey.checkpointedStart) this.#dropAll()
     if (this.#segments.count === 0) this.#createFirst(survey.emptyAt)
     survey.mark?.renew(this.#segments.first.baseOffset, Number.isFinite(survey.remoteRange?.end))
     // The mark that retention has left is right, and its removal would cost a sync for each log.
     if (survey.startMark?.offset !== survey.logStartOffset)
       survey.startMark?.set(survey.logStartOffset > this.#segments.first.baseOffset ? survey.logStartOffset : 0)
     survey.unsyncedMarks?.update(this.#segments.all)
-    this.#endOffset = this.#readEndOffset()
+    this.#endOffset = this.#segments.active.readEndOffset()
     truncated?.add(savedEpochs, this.#endOffset, survey.facts.recoveryPoint)
     this.#storedEpoch = epochs.latest
     epochs.truncateEnd(this.#endOffset)
     if (survey.logStartOffset > 0) epochs.truncateStart(survey.logStartOffset)
     return isReplayed
-  }
-
-  #readEndOffset(): number {
-    return this.#segments.active.readEndOffset()
   }
 
   /** Discards the whole log, because the checkpointed log start offset lies beyond its end. */
@@ -156,8 +152,8 @@ class Loader {
     const fields = { dir: this.#options.dir, logStartOffset }
     this.#options.environment.logger.warn('the log ends below its start offset; emptied it to begin there', fields)
     const all = [...this.#segments.all]
-    const haveReturned = hasForeignFiles || (facts.clean && facts.lastWriter === 'us')
-    this.#setAside(all, this.#readEndOffset(), haveReturned ? 'returned' : 'outdated')
+    const haveReturned = (hasForeignFiles && !facts.isStartFromOthers) || (facts.clean && facts.lastWriter === 'us')
+    this.#setAside(all, this.#segments.active.readEndOffset(), haveReturned ? 'returned' : 'outdated')
     this.#segments.remove(all)
     for (const segment of all.toReversed()) segment.removeFiles()
     this.#snapshots.removeWhere(() => true)

@@ -17,6 +17,8 @@ export interface LogFacts {
   readonly syncedEpoch: number | undefined
   /** True if the last compaction may have been another program's, which leaves the list of gaps outdated. */
   readonly isCompactedByOthers: boolean
+  /** True if another program has saved the log start. Its run may have been too short to show in `lastWriter`. */
+  readonly isStartFromOthers: boolean
   /** True if `logStartOffset` holds even below the first segment, until the topic's settings say otherwise. */
   readonly mayBeTiered: boolean
   /** The metadata log has no gaps, and its snapshots and control batches tell what it must hold. */
@@ -34,6 +36,7 @@ export const NO_FACTS: LogFacts = {
   hasCompactions: false,
   syncedEpoch: undefined,
   isCompactedByOthers: false,
+  isStartFromOthers: false,
   mayBeTiered: false,
   isMetadataLog: false,
 }

@@ -524,6 +524,16 @@ t.test('a torn write above all checkpoints is cut off, and neither set aside nor
   t.same(keep(), [])
 })
 
+t.test('a log that ends below the start that another program has saved is no loss after a crash', async (t) => {
+  for (const isStartFromOthers of [false, true]) {
+    const w = await threeSegments()
+    await w.log.close()
+    w.environment.ownSegments.hasForeignFiles = () => true
+    w.open({ clean: false, lastWriter: 'us', isStartFromOthers, logStartOffset: 20 })
+    t.match(w.environment.setAside.list(), [{ start: 0, end: 9, reason: isStartFromOthers ? 'outdated' : 'returned' }])
+  }
+})
+
 t.test('a log that ends below its start offset is set aside, as a loss if the stop was clean', async (t) => {
   for (const [clean, reason] of [
     [true, 'returned'],
