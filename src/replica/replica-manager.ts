@@ -20,6 +20,7 @@ import { CompactedElsewhere } from './compacted-elsewhere.ts'
 import type { ReplicaConfig } from './config.ts'
 import { FetcherManager } from './follow/fetcher-manager.ts'
 import { HostedPartitions } from './hosted-partitions.ts'
+import { confirmLeadership } from './isr/confirm-leadership.ts'
 import { IsrUpdates } from './isr/isr-updates.ts'
 import { LogWriter } from './log-writer.ts'
 import { alterReplicaLogDir } from './move/alter-log-dir.ts'
@@ -385,6 +386,11 @@ export class ReplicaManager {
     }
     this.firstBatchGuard.refused(connection, entry, answer)
     return answer
+  }
+
+  /** Returns undefined if there is no replica to ask; see isr/confirm-leadership.ts. */
+  confirmLeadership(partition: Partition): Promise<boolean> | undefined {
+    return this.#peers && partition.isr.length > 1 ? confirmLeadership(partition, this.#peers) : undefined
   }
 
   /** Reads records; see serve/fetch.ts. */

@@ -21,6 +21,7 @@ export const KNOWN = {
       'a follower of a compacted log ignored its leader epochs': [9840080],
       'a follower reported a loss, since its leader had never seen a compacted epoch': [15663130],
       'records that another program had deleted before its crash were reported as lost': [15673012],
+      'a former leader called a batch out of order, and the producer stored it twice': [15673054],
     },
     reaches: [
       'rebalances of a classic group during a failover',

@@ -95,11 +95,11 @@ export class PeerReader {
     return compactedTo < 0 ? Number.POSITIVE_INFINITY : compactedTo
   }
 
-  /** Returns what the leader would answer to the next fetch of this follower, apart from the records. */
-  probe(leaderId: number, partition: Partition, lastFetchedEpoch: number): Promise<PartitionAnswer | undefined> {
+  /** Returns what a replica would answer to a fetch from this log's end in this leader epoch, apart from the records. */
+  probe(brokerId: number, partition: Partition, lastFetchedEpoch: number): Promise<PartitionAnswer | undefined> {
     const { leaderEpoch: currentLeaderEpoch, log } = partition
     const asked = { currentLeaderEpoch, lastFetchedEpoch, fetchOffset: log.logEndOffset, partitionMaxBytes: 0 }
-    return this.#probes.ask(leaderId, { partition, ...asked })
+    return this.#probes.ask(brokerId, { partition, ...asked })
   }
 
   /** The other replicas of a partition, live or not. */

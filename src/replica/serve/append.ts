@@ -196,6 +196,19 @@ export class ProduceOperation implements WriteWaiter {
     const partition = this.#manager.find(entry)
     const topic = typeof partition === 'number' ? undefined : partition.topic
     this.#manager.clientTraffic.refused(topic, result.errorCode, entry.records.length)
+    if (result.errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && typeof partition !== 'number')
+      this.#confirmOutOfOrder(partition, entry, position)
+  }
+
+  /** A former leader lacks what its successor has acknowledged, and this error would make a client store batches twice. */
+  #confirmOutOfOrder(partition: Partition, entry: ProduceEntry, position: number): void {
+    const confirmation = this.#manager.confirmLeadership(partition)
+    if (confirmation === undefined) return
+    this.#unwritten += 1
+    void confirmation.then((isLeader) => {
+      if (!isLeader) this.#results[position] = this.#fail(entry, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+      this.written()
+    })
   }
 
   /** Resolves with the results of all entries; call it after the last `append`. */
