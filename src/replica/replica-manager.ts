@@ -20,8 +20,8 @@ import { CompactedElsewhere } from './compacted-elsewhere.ts'
 import type { ReplicaConfig } from './config.ts'
 import { FetcherManager } from './follow/fetcher-manager.ts'
 import { HostedPartitions } from './hosted-partitions.ts'
-import { confirmLeadership } from './isr/confirm-leadership.ts'
 import { IsrUpdates } from './isr/isr-updates.ts'
+import { LeadershipChecks } from './isr/leadership-checks.ts'
 import { LogWriter } from './log-writer.ts'
 import { alterReplicaLogDir } from './move/alter-log-dir.ts'
 import { type DirectoryReports, ReplicaMoves } from './move/replica-moves.ts'
@@ -152,6 +152,7 @@ export class ReplicaManager {
   /** Counts the bytes replicated to and from other brokers, and holds the replication quotas. */
   readonly traffic: ReplicationTraffic
   readonly fetchers: FetcherManager | undefined
+  readonly leadership: LeadershipChecks | undefined
   readonly moves: ReplicaMoves
   readonly onAppend: AppendListener | undefined
   readonly clearedOffsetOf: ClearedOffsetOf | undefined
@@ -250,6 +251,7 @@ export class ReplicaManager {
     })
     const { replication: ports, logger } = options
     this.#peers = ports && new PeerReader({ brokerId, ports, timers, image: () => this.#image })
+    this.leadership = this.#peers && new LeadershipChecks(this.#peers, timers)
     this.#compactedElsewhere = this.#peers && new CompactedElsewhere(this.#peers, timers)
     this.#comparisons = this.#peers && new Comparisons(this.#peers, system)
     this.#repairs = new Repairs({
@@ -386,11 +388,6 @@ export class ReplicaManager {
     }
     this.firstBatchGuard.refused(connection, entry, answer)
     return answer
-  }
-
-  /** Returns undefined if there is no replica to ask; see isr/confirm-leadership.ts. */
-  confirmLeadership(partition: Partition): Promise<boolean> | undefined {
-    return this.#peers && partition.isr.length > 1 ? confirmLeadership(partition, this.#peers) : undefined
   }
 
   /** Reads records; see serve/fetch.ts. */

@@ -202,7 +202,7 @@ export class ProduceOperation implements WriteWaiter {
 
   /** A former leader lacks what its successor has acknowledged, and this error would make a client store batches twice. */
   #confirmOutOfOrder(partition: Partition, entry: ProduceEntry, position: number): void {
-    const confirmation = this.#manager.confirmLeadership(partition)
+    const confirmation = this.#manager.leadership?.confirm(partition)
     if (confirmation === undefined) return
     this.#unwritten += 1
     void confirmation.then((isLeader) => {
