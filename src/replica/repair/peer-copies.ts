@@ -57,8 +57,9 @@ export class PeerCopies implements CopySource {
       else end = range.end
     }
     this.#takesGaps = false
-    if (held.length === 0 || !log.mayHaveGaps) return held
     const hasStale = this.answered.some((id) => !isr.includes(id))
+    const hidesListedGap = (range: DamagedRange) => log.damage.mayHideEpochGap({ ...range, mayBeCompacted: false })
+    if (held.length === 0 || !(log.mayHaveGaps || (hasStale && held.some(hidesListedGap)))) return held
     const ownEnd = await endOfLastGap(log, hasStale)
     end = Math.max(end, ownEnd ?? 0)
     if (end <= log.logStartOffset) return held

@@ -158,6 +158,12 @@ t.test('a repair takes no uncommitted record from the gap before an epoch', asyn
   }
 })
 
+t.test('nor if the topic is no longer compacted, although it takes committed ones', async (t) => {
+  const repaired = async (highWatermark: number) =>
+    leaderLog(await clusterOf('0000-22', '00000', highWatermark, { damagedBatch: 3, policy: 'delete' }))
+  t.same([await repaired(4), await repaired(5)], ['000xx22', '0000022'])
+})
+
 t.test('it takes records there that are committed, or that a newer epoch follows', async (t) => {
   for (const damagedBatch of [1, 3])
     for (const [follower, highWatermark] of [
