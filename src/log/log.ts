@@ -292,8 +292,13 @@ export class Log {
   }
 
   /** True if the topic is compacted, or once was. */
-  get mayHaveGaps(): boolean {
+  get wasCompacted(): boolean {
     return isCompacted(this.config) || this.compactedTo !== undefined
+  }
+
+  /** Also true for a copy of a log that was once compacted, which nothing tells from a loaded dump with gaps. */
+  get mayHaveGaps(): boolean {
+    return this.wasCompacted || this.#state.gaps.hasFrom(this.segments[0]?.baseOffset ?? 0)
   }
 
   /**

@@ -44,7 +44,7 @@ export class FollowerAppender {
         return true
       }
       if (state.earlierStart(records) !== undefined) {
-        this.#schedule.hold(state, this.#appendBelowStart({ state, answer }, Buffer.from(records)))
+        this.#schedule.hold(state, this.#appendLater({ state, answer }, Buffer.from(records)))
         return false
       }
       const listing =
@@ -74,26 +74,18 @@ export class FollowerAppender {
     else this.#schedule.fail(state.partition, error)
   }
 
-  async #appendBelowStart(answered: Answered, records: Buffer): Promise<void> {
-    const { fetchOffset } = answered.state
-    await this.#appendLater(answered.state, records)
-    if (answered.state.fetchOffset > fetchOffset) this.applyLeaderOffsets(answered)
-  }
-
   async #appendWithGaps({ state, answer }: Answered, fetched: readonly BatchView[]): Promise<void> {
     const { fetchOffset } = state
     this.#schedule.backOff(state)
     const { records, refusal } = await checkGaps(this.#context.peers, state, fetched)
     if (!this.#schedule.isCurrent(state) || state.fetchOffset !== fetchOffset) return
     if (refusal !== undefined) this.#schedule.refuse(state, refusal)
-    if (records !== undefined) await this.#appendLater(state, records)
-    // A fetch session does not repeat a high watermark that it has sent.
-    if (state.fetchOffset > fetchOffset) this.applyLeaderOffsets({ state, answer })
+    if (records !== undefined) await this.#appendLater({ state, answer }, records)
   }
 
   /** Appends after the syncs for which the append would block. The partition must be held meanwhile. */
-  async #appendLater(state: FetchState, records: Buffer): Promise<void> {
-    const { partition } = state
+  async #appendLater({ state, answer }: Answered, records: Buffer): Promise<void> {
+    const { partition, fetchOffset } = state
     const isWanted = () => this.#schedule.isCurrent(state)
     this.#schedule.backOff(state)
     try {
@@ -106,6 +98,8 @@ export class FollowerAppender {
       this.#pacing.charge(state, records.length)
       this.#schedule.backOff(state, 0)
       await this.write(state)
+      // A fetch session does not repeat a high watermark that it has sent.
+      if (state.fetchOffset > fetchOffset) this.applyLeaderOffsets({ state, answer })
     } catch (error) {
       if (!(error instanceof ProtocolError) || isWanted()) this.#appendFailed(state, error)
     }

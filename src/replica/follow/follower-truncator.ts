@@ -4,6 +4,7 @@ import type { TruncationTarget } from '../../log/operations/truncate/truncation.
 import { isCompacted } from '../../log/topic-config.ts'
 import type { Partition } from '../partition.ts'
 import type { PartitionAnswer } from '../ports.ts'
+import type { PeerReader } from '../repair/peer-reader.ts'
 import type { FetchSchedule } from './fetch-schedule.ts'
 import type { Answered, FetchState } from './fetch-state.ts'
 import type { FetcherContext } from './fetcher-context.ts'
@@ -15,7 +16,7 @@ import {
   truncationForDivergence,
   truncationOutOfRange,
 } from './follower.ts'
-import { findOtherHistory, isGapOfLeader } from './history-check.ts'
+import { endFitsLeader, findOtherHistory, isGapOfLeader } from './history-check.ts'
 
 type Cause = 'refetched' | 'compacted' | 'diverged'
 
@@ -49,22 +50,22 @@ export class FollowerTruncator {
    * of those answers are not applied.
    */
   handleDivergences(diverged: readonly Answered[]): void {
+    const { peers } = this.#context
     for (const { state, answer } of diverged) {
       const { log } = state.partition
       const truncation = truncationForDivergence(log, answer.divergingEpoch, state.fetchOffset)
       if (!this.#schedule.isCurrent(state)) continue
-      const gap = truncation.kind === 'cut' && explainingGap(state.partition, answer, truncation.to)
-      if (gap) this.#hold(state, this.#cutCommitted(state, truncation.to, gap))
+      const isHarmless = truncation.kind === 'cut' && askIfHarmless(state.partition, peers, answer, truncation.to)
+      if (isHarmless) this.#hold(state, this.#cutCommitted(state, truncation.to, isHarmless))
       else this.#truncate(state, truncation, seemsRefetched(log, answer) ? 'refetched' : undefined)
     }
   }
 
-  /** The records are not lost if compaction has left nothing of them, and thus nothing of their epoch (ADR 14). */
-  async #cutCommitted(state: FetchState, to: number, gap: Offsets): Promise<void> {
-    const isGap = await isGapOfLeader(state.partition, this.#context.peers, gap)
+  async #cutCommitted(state: FetchState, to: number, asking: Promise<boolean | 'later'>): Promise<void> {
+    const isHarmless = await asking
     if (!this.#schedule.isCurrent(state)) return
-    if (isGap === 'later') this.#schedule.retrySoon(state)
-    else await this.#run(state, { kind: 'cut', to }, isGap ? 'compacted' : undefined)
+    if (isHarmless === 'later') this.#schedule.retrySoon(state)
+    else await this.#run(state, { kind: 'cut', to }, isHarmless ? 'compacted' : undefined)
   }
 
   /** Compares the last batch with the leader's, since the next fetch may put the partition into the ISR. */
@@ -169,14 +170,19 @@ export class FollowerTruncator {
   }
 }
 
-/** Returns the offsets at which a gap in the leader's log would explain a cut of committed records without any loss. */
-function explainingGap(partition: Partition, answer: PartitionAnswer, to: number): Offsets | undefined {
+/** Asks the leader whether its gaps explain a cut of committed records without any loss (ADR 14), if they could. */
+function askIfHarmless(
+  partition: Partition,
+  peers: PeerReader,
+  answer: PartitionAnswer,
+  to: number,
+): Promise<boolean | 'later'> | undefined {
   const { log, mayExceedLeader } = partition
-  if (mayLackEpoch(partition, answer, to)) return { start: to, end: log.highWatermark }
+  if (mayLackEpoch(partition, answer, to)) return isGapOfLeader(partition, peers, { start: to, end: log.highWatermark })
   // The leader's copy may be from a time when the topic was compacted, of which this log has no trace.
   const mayBeDemand = answer.divergingEpoch.endOffset === 0 && answer.highWatermark >= log.logEndOffset
   if (!mayBeDemand || mayExceedLeader || log.highWatermark === 0 || seemsRefetched(log, answer)) return undefined
-  return { start: log.logEndOffset - 1, end: log.logEndOffset }
+  return endFitsLeader(partition, peers)
 }
 
 /** Returns whether a cut of committed records may only be due to a leader epoch that the leader has never seen. */
@@ -192,6 +198,6 @@ function mayLackEpoch({ log, mayExceedLeader }: Partition, { divergingEpoch }: P
  * response looks the same as for a diverged log.
  */
 function seemsRefetched(log: Partition['log'], { divergingEpoch, highWatermark }: PartitionAnswer): boolean {
-  const hasCause = log.mayHaveGaps || log.logStartOffset > 0
+  const hasCause = log.wasCompacted || log.logStartOffset > 0
   return divergingEpoch.endOffset === 0 && hasCause && log.highWatermark > 0 && highWatermark > 0
 }

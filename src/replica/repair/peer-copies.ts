@@ -57,9 +57,8 @@ export class PeerCopies implements CopySource {
       else end = range.end
     }
     this.#takesGaps = false
+    if (held.length === 0 || !log.mayHaveGaps) return held
     const hasStale = this.answered.some((id) => !isr.includes(id))
-    const hidesListedGap = (range: DamagedRange) => log.damage.mayHideEpochGap({ ...range, mayBeCompacted: false })
-    if (held.length === 0 || !(log.mayHaveGaps || (hasStale && held.some(hidesListedGap)))) return held
     const ownEnd = await endOfLastGap(log, hasStale)
     end = Math.max(end, ownEnd ?? 0)
     if (end <= log.logStartOffset) return held
@@ -130,7 +129,10 @@ export class PeerCopies implements CopySource {
     return this.#take(pieceOf(log, agreed, offset, next) ?? { batches: [], next }, brokerId)
   }
 
-  /** A replica outside the ISR may still have deleted keys, so it stands in for none that is slow or unelected, nor joins late. */
+  /**
+   * A replica outside the ISR may have deleted keys and uncommitted records. It is passed over while an in-sync replica is
+   * silent or none is elected, and if it has returned during this attempt, since `plan` has not judged it then.
+   */
   #mustWaitForIsr(brokerId: number): boolean {
     const { isr, log } = this.#partition
     const isEarly = isr.length === 0 || isr.some((id) => this.silent.has(id))

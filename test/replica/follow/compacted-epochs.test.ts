@@ -17,6 +17,7 @@ interface More {
   hasSparseIndex?: boolean
   isThrottled?: boolean
   policy?: string
+  isr?: number[]
   /** A third replica is down. */
   hasAbsent?: boolean
   /** The leader's batch that has a flipped bit, counted from 0. */
@@ -38,7 +39,7 @@ async function damage(c: Cluster, id: number, places: number[]) {
 async function clusterOf(leader: Epochs, follower: Epochs, highWatermark: number, more: More = {}) {
   let { isCutOff } = more
   const replicas = more.hasAbsent ? [1, 2, 3] : [1, 2]
-  const c = await clusterWithTopic({ brokers: replicas.length, topic: { replicas, isr: [1], leader: -1 } })
+  const c = await clusterWithTopic({ brokers: replicas.length, topic: { replicas, isr: more.isr ?? [1], leader: -1 } })
   if (more.hasAbsent) {
     c.kill(3)
     c.fence(3)
@@ -99,7 +100,16 @@ t.test('nor are those in a gap of a topic that is no longer compacted', async (t
   t.same(await follow('2222222', '00000', 5, { policy: 'delete' }), { isEqual: true, reasons: ['diverged'] })
 })
 
-t.test('they are if the leader has other records in their place, or has no such offsets', async (t) => {
+t.test('a follower behind a gap of such a topic keeps no record whose tombstone may have been there', async (t) => {
+  for (const leader of ['0-00-00', '0-0-00', '00--00'])
+    t.same(await follow(leader, '000', 3, { policy: 'delete' }), { isEqual: true, reasons: ['refetched'] }, leader)
+})
+
+t.test('an in-sync follower goes on at a gap, which a load may have left in uncommitted records', async (t) => {
+  t.same(await follow('0000-00', '000', 3, { policy: 'delete', isr: [1, 2] }), { isEqual: true, reasons: [] })
+})
+
+t.test('records are reported as lost if the leader has others in their place, or has no such offsets', async (t) => {
   for (const leader of ['000022', '00-022', '000-22', '00-2'])
     t.match(await follow(leader, '0011', 4), { isEqual: true, reasons: { 0: 'diverged' } }, leader)
   t.match(await follow('00--33', '0022', 4, { knownEpoch: 1 }), { reasons: { 0: 'diverged' } }, 'or had them')
@@ -162,6 +172,11 @@ t.test('nor if the topic is no longer compacted, although it takes committed one
   const repaired = async (highWatermark: number) =>
     leaderLog(await clusterOf('0000-22', '00000', highWatermark, { damagedBatch: 3, policy: 'delete' }))
   t.same([await repaired(4), await repaired(5)], ['000xx22', '0000022'])
+})
+
+t.test('nor does it mix such a log with one that was never compacted', async (t) => {
+  const c = await clusterOf('00--0-00', '00000000', 8, { damagedBatch: 1, policy: 'delete', isr: [1, 2] })
+  t.equal(leaderLog(c), '00000000')
 })
 
 t.test('it takes records there that are committed, or that a newer epoch follows', async (t) => {

@@ -23,10 +23,12 @@ t.test('a compacted log takes no copy from outside the ISR while an in-sync repl
   t.notOk(await takesCopy('compact', []), 'nor during an election')
 })
 
+const WHOLE = [storedAt(0), storedAt(1), storedAt(2), storedAt(3, 2)]
+
 /** Broker 3 has damage at the offsets 0 to 2, between the epochs 0 and 2. `live` has the batches of the brokers 1 and 2. */
-function damaged(held: (BatchView[] | undefined)[], { policy = 'delete', isr = [1, 2] } = {}) {
+function damaged(held: (BatchView[] | undefined)[], { policy = 'delete', isr = [1, 2], own = WHOLE } = {}) {
   const { log } = new LogWorld({ 'cleanup.policy': [policy] })
-  log.appendAsFollower(Buffer.concat([storedAt(0).bytes, storedAt(3, 2).bytes]), { leaderEpoch: 2, isFilling: true })
+  for (const { bytes } of own) log.appendAsFollower(bytes, { leaderEpoch: 2 })
   const live = new Map(held.map((copy, place) => [place + 1, copy]))
   const peers = {
     of: () => [...live.keys()],
@@ -73,6 +75,14 @@ t.test('a replica that has missed one question of an attempt does not count as h
     live.set(2, [])
     await copies.read(0, 3)
     t.strictSame(copies.answered, [1], absence)
+  }
+})
+
+t.test('a replica that returns during an attempt puts no record into a gap, whatever the policy is now', async (t) => {
+  for (const policy of ['compact', 'delete']) {
+    const { live, copies } = damaged([], { policy, isr: [3], own: [storedAt(0), storedAt(3, 2)] })
+    live.set(1, [storedAt(1)])
+    t.ok((await copies.read(1, 3)).isMissing, policy)
   }
 })
 

@@ -116,7 +116,7 @@ export class LogDamage {
   }
 
   /** Returns whether a range may have a gap before a leader epoch. A copy lists a gap of its last segment that has any. */
-  mayHideEpochGap({ start, end, mayBeCompacted }: Offsets & { mayBeCompacted: boolean }): boolean {
+  mayHideEpochGap({ start, end, mayBeCompacted }: DamagedRange): boolean {
     const { epochs, gaps, segments } = this.#parts
     const mayHaveGap = mayBeCompacted || gaps.hasFrom(segments.holding(start)?.baseOffset ?? 0)
     return mayHaveGap && epochs.epochAt(start) !== epochs.epochAt(end)
