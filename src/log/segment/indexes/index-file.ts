@@ -4,17 +4,20 @@ import { indexMemory, type Releasable } from './index-memory.ts'
 
 /** Number of entries that are read from a file at once. */
 const BLOCK_ENTRIES = 4096
+const NO_ENTRIES = Buffer.alloc(0)
 
 /**
- * The base class of a segment's indexes. It reads and writes the index file, while a subclass holds the entries in
- * memory. Entries have a fixed size, and are added and removed only at the end.
+ * The base class of a segment's indexes. It holds the entries in memory as the file has them, and a subclass knows their
+ * fields. Entries have a fixed size, and are added and removed only at the end.
  */
 export abstract class IndexFile implements Releasable {
   path: string
   /** True if the disk could not read the entries. The index then has none, like one whose file is missing. */
   hasBadBlock = false
   readonly baseOffset: number
-  protected readonly disk: Disk
+  /** Begins with the entries, once `count` has loaded them. */
+  protected bytes: Buffer = NO_ENTRIES
+  readonly #disk: Disk
   readonly #entryBytes: number
   #count: number | undefined
   /** The first `#persisted` entries in memory are already in the index file. */
@@ -25,19 +28,13 @@ export abstract class IndexFile implements Releasable {
 
   /** Creates the index object. With `fresh`, the index starts empty and any existing file content is ignored. */
   constructor(disk: Disk, path: string, baseOffset: number, entryBytes: number, fresh: boolean) {
-    this.disk = disk
+    this.#disk = disk
     this.path = path
     this.baseOffset = baseOffset
     this.#entryBytes = entryBytes
     if (fresh) this.#count = 0
   }
 
-  /** Frees the memory of all entries. */
-  protected abstract free(): void
-  /** Ensures capacity for `count` entries in memory. */
-  protected abstract reserve(count: number): void
-  protected abstract encode(entry: number, into: Buffer, at: number): void
-  protected abstract decode(entry: number, from: Buffer, at: number): void
   /**
    * Returns whether the slot at position `entry` holds a real index entry, as opposed to the zero padding of a
    * preallocated file.
@@ -53,16 +50,17 @@ export abstract class IndexFile implements Releasable {
 
   /** The size in bytes of a closed segment's index file. Getting the size does not load the entries. */
   get sizeBytes(): number {
-    if (this.#count === undefined) return this.disk.stat(this.path)?.size ?? 0
+    if (this.#count === undefined) return this.#disk.stat(this.path)?.size ?? 0
     return this.#count * this.#entryBytes
   }
 
+  /** Adds an entry, and returns its position in `bytes`. */
   protected grow(): number {
     const entry = this.count
     this.#changed()
-    this.reserve(entry + 1)
+    this.bytes = withRoom(this.bytes, (entry + 1) * this.#entryBytes)
     this.#count = entry + 1
-    return entry
+    return entry * this.#entryBytes
   }
 
   protected cut(count: number): void {
@@ -94,7 +92,7 @@ export abstract class IndexFile implements Releasable {
     this.#changed()
     this.#count = undefined
     this.#persisted = 0
-    this.free()
+    this.bytes = NO_ENTRIES
   }
 
   /**
@@ -112,9 +110,11 @@ export abstract class IndexFile implements Releasable {
    */
   trim(): void {
     const { count } = this
+    const [from, to] = [this.#persisted * this.#entryBytes, count * this.#entryBytes]
     this.#write((file) => {
-      this.#writeEntries(file)
-      file.truncate(count * this.#entryBytes)
+      if (from < to) file.write(from, [this.bytes.subarray(from, to)])
+      this.#persisted = count
+      file.truncate(to)
     })
     this.#stored()
   }
@@ -125,7 +125,7 @@ export abstract class IndexFile implements Releasable {
    */
   discard(): void {
     this.#changed()
-    this.disk.remove(this.path)
+    this.#disk.remove(this.path)
     this.#persisted = 0
   }
 
@@ -136,24 +136,14 @@ export abstract class IndexFile implements Releasable {
   async sync(): Promise<void> {
     if (!this.#unsynced || this.count === 0) return
     this.#unsynced = false
-    await syncFile(this.disk, this.path)
+    await syncFile(this.#disk, this.path)
   }
 
   #write(action: (file: DiskFile) => void): void {
-    withFile(this.disk.open(this.path, { create: true }), (file) => {
+    withFile(this.#disk.open(this.path, { create: true }), (file) => {
       action(file)
       this.#unsynced = true
     })
-  }
-
-  #writeEntries(file: DiskFile): void {
-    const { count } = this
-    if (this.#persisted === count) return
-    const bytes = Buffer.allocUnsafe((count - this.#persisted) * this.#entryBytes)
-    for (let entry = this.#persisted, at = 0; entry < count; entry++, at += this.#entryBytes)
-      this.encode(entry, bytes, at)
-    file.write(this.#persisted * this.#entryBytes, [bytes])
-    this.#persisted = count
   }
 
   /**
@@ -161,7 +151,7 @@ export abstract class IndexFile implements Releasable {
    * segment, because the active segment's index file lacks entries, or ends in Apache Kafka's padding.
    */
   protected readLastSlot(): Buffer | undefined {
-    if (!this.disk.exists(this.path)) return undefined
+    if (!this.#disk.exists(this.path)) return undefined
     const read = (file: DiskFile): Buffer | undefined => {
       const slots = Math.floor(file.size() / this.#entryBytes)
       if (slots === 0) return undefined
@@ -169,7 +159,7 @@ export abstract class IndexFile implements Releasable {
       file.read((slots - 1) * this.#entryBytes, slot)
       return slot
     }
-    return withFile(this.disk.open(this.path, { readOnly: true }), (file) =>
+    return withFile(this.#disk.open(this.path, { readOnly: true }), (file) =>
       unless(isBadBlock, undefined, () => read(file)),
     )
   }
@@ -193,17 +183,16 @@ export abstract class IndexFile implements Releasable {
    * so the count may include all-zero entries, which the caller must drop.
    */
   #readEntries(): number {
-    const size = this.disk.stat(this.path)?.size ?? 0
+    const size = this.#disk.stat(this.path)?.size ?? 0
     const slots = Math.floor(size / this.#entryBytes)
     if (slots === 0) return 0
-    const block = Buffer.allocUnsafe(Math.min(slots, BLOCK_ENTRIES) * this.#entryBytes)
-    const file = this.disk.open(this.path, { readOnly: true })
+    const file = this.#disk.open(this.path, { readOnly: true })
     try {
       let count = 0
       while (count < slots) {
-        const read = Math.floor(file.read(count * this.#entryBytes, block) / this.#entryBytes)
-        this.reserve(count + read)
-        for (let slot = 0; slot < read; slot++) this.decode(count + slot, block, slot * this.#entryBytes)
+        const [from, to] = [count * this.#entryBytes, Math.min(slots, count + BLOCK_ENTRIES) * this.#entryBytes]
+        this.bytes = withRoom(this.bytes, to)
+        const read = Math.floor(file.read(from, this.bytes.subarray(from, to)) / this.#entryBytes)
         count += read
         if (read === 0 || !this.isEntry(count - 1)) break
       }
@@ -218,10 +207,10 @@ export abstract class IndexFile implements Releasable {
   }
 }
 
-/**
- * Returns the new capacity of an array that must hold `count` entries. The capacity at least doubles, so that appends
- * stay cheap.
- */
-export function grownCapacity(present: number, count: number): number {
-  return Math.max(count, present * 2, 16)
+/** Returns the buffer, or a copy with at least `bytes`. Its size at least doubles then, so that appends stay cheap. */
+export function withRoom(old: Buffer, bytes: number): Buffer {
+  if (bytes <= old.length) return old
+  const grown = Buffer.alloc(Math.max(bytes, 2 * old.length))
+  old.copy(grown)
+  return grown
 }

@@ -1,7 +1,7 @@
 import { assert } from '../../../base/assert.ts'
 import { countWhile } from '../../../base/count-while.ts'
 import type { Disk } from '../../../base/disk.ts'
-import { grownCapacity, IndexFile } from './index-file.ts'
+import { IndexFile } from './index-file.ts'
 
 export const OFFSET_ENTRY_BYTES = 8
 /**
@@ -26,8 +26,6 @@ export interface OffsetPosition {
  * to the base offset, and an int32 position. Both increase from entry to entry.
  */
 export class OffsetIndex extends IndexFile {
-  #entries = new Int32Array(0)
-
   constructor(disk: Disk, path: string, baseOffset: number, fresh: boolean) {
     super(disk, path, baseOffset, OFFSET_ENTRY_BYTES, fresh)
   }
@@ -39,19 +37,19 @@ export class OffsetIndex extends IndexFile {
   /** The position of the last entry's batch, or 0. */
   get lastPosition(): number {
     const { count } = this
-    return count === 0 ? 0 : this.#entries[2 * count - 1]!
+    return count === 0 ? 0 : this.#positionOf(count - 1)
   }
 
   append(offset: number, position: number): void {
     const last = this.last()
     assert(this.count === 0 || offset > last.offset, () => `${this.path}: offset ${offset} is not above ${last.offset}`)
-    const entry = this.grow()
-    this.#entries[2 * entry] = offset - this.baseOffset
-    this.#entries[2 * entry + 1] = position
+    const at = this.grow()
+    this.bytes.writeInt32BE((offset - this.baseOffset) | 0, at)
+    this.bytes.writeInt32BE(position | 0, at + 4)
   }
 
   entry(entry: number): OffsetPosition {
-    return { offset: this.baseOffset + this.#entries[2 * entry]!, position: this.#entries[2 * entry + 1]! }
+    return { offset: this.#offsetOf(entry), position: this.#positionOf(entry) }
   }
 
   /** Returns the last entry. If the index is empty, returns the offset and position at which the segment starts. */
@@ -78,13 +76,13 @@ export class OffsetIndex extends IndexFile {
   /** Returns the first index entry whose file position is at least `position`, or undefined if there is none. */
   firstAtPosition(position: number): OffsetPosition | undefined {
     const { count } = this
-    const found = countWhile(count, (entry) => this.#entries[2 * entry + 1]! < position)
+    const found = countWhile(count, (entry) => this.#positionOf(entry) < position)
     return found === count ? undefined : this.entry(found)
   }
 
   /** Returns the last indexed beginning of a batch that is not above `position`, or 0. */
   lastPositionUpTo(position: number): number {
-    const below = countWhile(this.count, (entry) => this.#entries[2 * entry + 1]! <= position)
+    const below = countWhile(this.count, (entry) => this.#positionOf(entry) <= position)
     return below === 0 ? 0 : this.entry(below - 1).position
   }
 
@@ -94,29 +92,15 @@ export class OffsetIndex extends IndexFile {
   }
 
   #firstFrom(offset: number): number {
-    const relative = offset - this.baseOffset
-    return countWhile(this.count, (entry) => this.#entries[2 * entry]! < relative)
+    return countWhile(this.count, (entry) => this.#offsetOf(entry) < offset)
   }
 
-  protected free(): void {
-    this.#entries = new Int32Array(0)
+  #offsetOf(entry: number): number {
+    return this.baseOffset + this.bytes.readInt32BE(entry * OFFSET_ENTRY_BYTES)
   }
 
-  protected reserve(count: number): void {
-    if (2 * count <= this.#entries.length) return
-    const grown = new Int32Array(2 * grownCapacity(this.#entries.length / 2, count))
-    grown.set(this.#entries)
-    this.#entries = grown
-  }
-
-  protected encode(entry: number, into: Buffer, at: number): void {
-    into.writeInt32BE(this.#entries[2 * entry]!, at)
-    into.writeInt32BE(this.#entries[2 * entry + 1]!, at + 4)
-  }
-
-  protected decode(entry: number, from: Buffer, at: number): void {
-    this.#entries[2 * entry] = from.readInt32BE(at)
-    this.#entries[2 * entry + 1] = from.readInt32BE(at + 4)
+  #positionOf(entry: number): number {
+    return this.bytes.readInt32BE(entry * OFFSET_ENTRY_BYTES + 4)
   }
 
   /**
@@ -124,6 +108,6 @@ export class OffsetIndex extends IndexFile {
    * position 0, since a segment's first batch is never indexed.
    */
   protected isEntry(entry: number): boolean {
-    return this.#entries[2 * entry + 1]! > 0
+    return this.#positionOf(entry) > 0
   }
 }

@@ -2,7 +2,7 @@ import { readInt64, writeInt64 } from '../../../../protocol/records/integers.ts'
 import { assert } from '../../../base/assert.ts'
 import { countWhile } from '../../../base/count-while.ts'
 import type { Disk } from '../../../base/disk.ts'
-import { grownCapacity, IndexFile } from './index-file.ts'
+import { IndexFile } from './index-file.ts'
 
 export const TIME_ENTRY_BYTES = 12
 
@@ -23,9 +23,6 @@ export interface TimestampOffset {
  * int32 offset relative to the base offset. Both increase from entry to entry.
  */
 export class TimeIndex extends IndexFile {
-  #timestamps = new Float64Array(0)
-  #offsets = new Int32Array(0)
-
   constructor(disk: Disk, path: string, baseOffset: number, fresh: boolean) {
     super(disk, path, baseOffset, TIME_ENTRY_BYTES, fresh)
   }
@@ -43,13 +40,14 @@ export class TimeIndex extends IndexFile {
     const last = this.last()
     if (timestamp <= last.timestamp) return
     assert(this.count === 0 || offset >= last.offset, () => `${this.path}: offset ${offset} is below ${last.offset}`)
-    const entry = this.grow()
-    this.#timestamps[entry] = timestamp
-    this.#offsets[entry] = offset - this.baseOffset
+    const at = this.grow()
+    writeInt64(this.bytes, timestamp, at)
+    this.bytes.writeInt32BE((offset - this.baseOffset) | 0, at + 8)
   }
 
   entry(entry: number): TimestampOffset {
-    return { timestamp: this.#timestamps[entry]!, offset: this.baseOffset + this.#offsets[entry]! }
+    const at = entry * TIME_ENTRY_BYTES
+    return { timestamp: readInt64(this.bytes, at), offset: this.baseOffset + this.bytes.readInt32BE(at + 8) }
   }
 
   /**
@@ -65,7 +63,7 @@ export class TimeIndex extends IndexFile {
    * base offset.
    */
   lookup(timestamp: number): TimestampOffset {
-    const found = countWhile(this.count, (entry) => this.#timestamps[entry]! <= timestamp) - 1
+    const found = countWhile(this.count, (entry) => this.entry(entry).timestamp <= timestamp) - 1
     return found < 0 ? { timestamp: -1, offset: this.baseOffset } : this.entry(found)
   }
 
@@ -81,33 +79,7 @@ export class TimeIndex extends IndexFile {
   }
 
   #countBelow(offset: number): number {
-    const relative = offset - this.baseOffset
-    return countWhile(this.count, (entry) => this.#offsets[entry]! < relative)
-  }
-
-  protected free(): void {
-    this.#timestamps = new Float64Array(0)
-    this.#offsets = new Int32Array(0)
-  }
-
-  protected reserve(count: number): void {
-    if (count <= this.#offsets.length) return
-    const capacity = grownCapacity(this.#offsets.length, count)
-    const [timestamps, offsets] = [new Float64Array(capacity), new Int32Array(capacity)]
-    timestamps.set(this.#timestamps)
-    offsets.set(this.#offsets)
-    this.#timestamps = timestamps
-    this.#offsets = offsets
-  }
-
-  protected encode(entry: number, into: Buffer, at: number): void {
-    writeInt64(into, this.#timestamps[entry]!, at)
-    into.writeInt32BE(this.#offsets[entry]!, at + 8)
-  }
-
-  protected decode(entry: number, from: Buffer, at: number): void {
-    this.#timestamps[entry] = readInt64(from, at)
-    this.#offsets[entry] = from.readInt32BE(at + 8)
+    return countWhile(this.count, (entry) => this.entry(entry).offset < offset)
   }
 
   /**
@@ -115,6 +87,7 @@ export class TimeIndex extends IndexFile {
    * timestamp 0 and relative offset 0 also looks like padding, but losing it is harmless.
    */
   protected isEntry(entry: number): boolean {
-    return this.#timestamps[entry]! > 0 || this.#offsets[entry]! > 0
+    const { timestamp, offset } = this.entry(entry)
+    return timestamp > 0 || offset > this.baseOffset
   }
 }

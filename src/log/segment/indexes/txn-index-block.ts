@@ -1,5 +1,5 @@
 import { crc32c } from '../../../../protocol/checksum.ts'
-import { grownCapacity } from './index-file.ts'
+import { withRoom } from './index-file.ts'
 import type { IndexMemory, Releasable } from './index-memory.ts'
 
 /** A part of a transaction index, in the format of its file. Once it is stored there, it may leave the memory. */
@@ -33,13 +33,10 @@ export class TxnIndexBlock implements Releasable {
 
   /** Changes the size of a loaded block, and returns its buffer. */
   resize(sizeBytes: number): Buffer {
-    const old = this.#buffer!
     this.#memory.remove(this)
     this.checksum = undefined
     this.sizeBytes = sizeBytes
-    if (sizeBytes <= old.length) return old
-    this.#buffer = Buffer.alloc(grownCapacity(old.length, sizeBytes))
-    old.copy(this.#buffer)
+    this.#buffer = withRoom(this.#buffer!, sizeBytes)
     return this.#buffer
   }
 

@@ -36,23 +36,18 @@ t.test('offset index', async (t) => {
     t.equal(d.stat('/d/t')?.size, 0)
   })
 
-  t.test('a preallocated file is decoded up to its last entry, not up to its end', async (t) => {
+  t.test('a preallocated file is read up to its last entry, not up to its end', async (t) => {
     const d = disk()
     const written = new OffsetIndex(d, '/d/i', 0, true)
     for (let entry = 1; entry <= 5000; entry++) written.append(entry, entry * 10)
     written.trim()
     d.open('/d/i').truncate(10485760)
-    let decoded = 0
-    class CountingIndex extends OffsetIndex {
-      protected override decode(entry: number, from: Buffer, at: number): void {
-        decoded++
-        super.decode(entry, from, at)
-      }
-    }
-    const index = new CountingIndex(d, '/d/i', 0, false)
+    const reads = t.capture(Object.getPrototypeOf(d.open('/d/i')), 'read', d.open('/d/i').read)
+    const index = new OffsetIndex(d, '/d/i', 0, false)
     t.equal(index.count, 5000)
     t.same(index.last(), { offset: 5000, position: 50_000 })
-    t.ok(decoded < 10_000, `${decoded} of 1310720 slots were decoded`)
+    const bytes = reads().reduce((sum, { args }) => sum + (args[1] as Buffer).length, 0)
+    t.ok(40_000 <= bytes && bytes < 80_000, `${bytes} bytes were read`)
   })
 
   t.test('lookup returns the last entry at or below an offset, else the start of the segment', async (t) => {
