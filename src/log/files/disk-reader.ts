@@ -42,12 +42,14 @@ export function* briefly<T>(reading: Reading<T>, maxReads = BRIEF_READS): Readin
   return step.done ? step.value : undefined
 }
 
-export async function runAsync<T>(file: DiskFile, reading: Reading<T>): Promise<T> {
+export async function runAsync<T, Step extends ReadStep>(
+  reading: Generator<Step, T, Buffer>,
+  read: (step: Step, into: Buffer) => Promise<number>,
+): Promise<T> {
   let step = reading.next()
   while (!step.done) {
     const into = bufferFor(step.value)
-    const length = await file.readAsync(step.value.position, into)
-    step = reading.next(into.subarray(0, length))
+    step = reading.next(into.subarray(0, await read(step.value, into)))
   }
   return step.value
 }
@@ -94,16 +96,8 @@ export function* inFile<T>(path: string, reading: Reading<T>): FilesReading<T> {
   return step.value
 }
 
-export async function runFilesAsync<T>(files: OpenFiles, reading: FilesReading<T>): Promise<T> {
-  let step = reading.next()
-  while (!step.done) {
-    const { path, position } = step.value
-    const into = bufferFor(step.value)
-    const length = await files.useAsync(path, (file) => file.readAsync(position, into))
-    step = reading.next(into.subarray(0, length))
-  }
-  return step.value
-}
+export const runFilesAsync = <T>(files: OpenFiles, reading: FilesReading<T>): Promise<T> =>
+  runAsync(reading, ({ path, position }, into) => files.useAsync(path, (file) => file.readAsync(position, into)))
 
 /** Bytes per read when only batch headers are needed. */
 const SCAN_WINDOW_BYTES = 16 * 1024

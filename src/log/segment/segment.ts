@@ -439,7 +439,7 @@ export class Segment {
   }
 
   readAsync<T>(reading: Reading<T>): Promise<T> {
-    return this.#files.useAsync(this.path, (file) => runAsync(file, reading))
+    return this.#files.useAsync(this.path, (file) => runAsync(reading, (step, to) => file.readAsync(step.position, to)))
   }
 
   /**

@@ -1,6 +1,6 @@
 import type { Offsets } from '../../../../protocol/offsets.ts'
 import type { Log } from '../../log.ts'
-import { eachFingerprint, type Fingerprint } from '../scrub/digest.ts'
+import { digestOf } from '../scrub/digest.ts'
 
 /**
  * Returns the offset from which the log has every tombstone and marker, or undefined if it shows no trace of compaction.
@@ -21,15 +21,6 @@ export async function endOfLastGap(log: Log, hasStale: boolean): Promise<number 
   return lastGapIn(log, { start: log.localLogStartOffset, end })
 }
 
-async function lastGapIn(log: Log, { start, end }: Offsets): Promise<number | undefined> {
-  const range = { start, end: Math.min(end, log.writtenEndOffset) }
-  let gapEnd: number | undefined
-  let next = start
-  const visit = (print: Fingerprint): void => {
-    if (print.kind === 'compacted') gapEnd = print.end
-    else if (print.start > next) gapEnd = print.start
-    next = print.end
-  }
-  if (start < range.end) await log.repair.readIntact(range, (segment) => eachFingerprint(log, segment, range, visit))
-  return next < end ? end : gapEnd
-}
+/** Records that are not written yet may have gaps. */
+const lastGapIn = async (log: Log, range: Offsets): Promise<number | undefined> =>
+  Math.max(range.start, log.writtenEndOffset) < range.end ? range.end : (await digestOf(log, range)).gapEnd

@@ -52,20 +52,22 @@ export function* eachFingerprint(
 }
 
 /**
- * Returns the digest of the part of a range that the log has on its disk.
+ * Returns the digest of the part of a range that the log has on its disk, and where its last trace of compaction ends.
  * @throws ProtocolError if the range is damaged, or changes meanwhile
  */
-export async function digestOf(log: Log, range: Offsets): Promise<Digest> {
+export async function digestOf(log: Log, range: Offsets): Promise<Digest & { gapEnd: number | undefined }> {
   const start = Math.max(range.start, log.localLogStartOffset)
   const end = Math.max(0, Math.min(range.end, log.writtenEndOffset))
-  const digest = { start, end, epoch: log.epochOf(start), sum: 0, isCompacted: false }
-  let next = start
+  const epoch = log.epochOf(start)
+  let [next, sum] = [start, 0]
+  let gapEnd: number | undefined
   const add = (print: Fingerprint): void => {
-    digest.isCompacted ||= print.kind === 'compacted' || print.start > next
-    digest.sum = Math.imul(digest.sum ^ print.crc, 0x01000193) ^ print.start
+    if (print.kind === 'compacted') gapEnd = print.end
+    else if (print.start > next) gapEnd = print.start
+    sum = Math.imul(sum ^ print.crc, 0x01000193) ^ print.start
     next = print.end
   }
-  if (start < end) await log.repair.readIntact(digest, (segment) => eachFingerprint(log, segment, digest, add))
-  digest.isCompacted ||= next < end
-  return digest
+  if (start < end) await log.repair.readIntact({ start, end }, (one) => eachFingerprint(log, one, { start, end }, add))
+  if (next < end) gapEnd = end
+  return { start, end, epoch, sum, isCompacted: gapEnd !== undefined, gapEnd }
 }
