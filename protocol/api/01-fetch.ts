@@ -75,8 +75,8 @@ export const FetchResponse = message(
           10_000,
           15,
         ),
-        /** Odradek's own, beside a digest or its refusal: the offset below which this replica is compacted. */
-        compactedTo: int53.default(-1).tag(10_001, 15),
+        /** Odradek's own, for another replica: the offset below which this one is compacted. */
+        compactedTo: int53.default(-1).tag(10_001, 15).ignorable(),
         abortedTransactions: array({ producerId: int64, firstOffset: int53 }).since(4).nullable().ignorable(),
         preferredReadReplica: int32.since(11).default(-1),
         records: records.nullable(),

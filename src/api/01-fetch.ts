@@ -150,6 +150,7 @@ function response(
         preferredReadReplica: result.preferredReadReplica,
         records: result.records,
         divergingEpoch: result.divergingEpoch,
+        compactedTo: result.compactedTo,
         currentLeader: apiVersion >= CURRENT_LEADER_SINCE ? result.currentLeader : undefined,
       }
     }),

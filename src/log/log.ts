@@ -74,6 +74,8 @@ export interface LogOptions extends LoadOptions {
   lowerCheckpoints?: (log: Log) => void
   /** Called ahead of a truncation, to lower the stored recovery point without blocking. Resolves with whether it did. */
   saveRecoveryPoint?: (log: Log) => Promise<boolean>
+  /** Called when `compactedTo` is set without a compaction, which its checkpoint file must learn. */
+  onOnceCompacted?: () => void
   /** Called when records have reached a segment file. */
   onWrite?: (log: Log) => void
   /** Called once, when a disk operation of this log fails. Every later operation fails with KAFKA_STORAGE_ERROR. */
@@ -119,6 +121,7 @@ export class Log {
   readonly repair: Repair
   readonly tiering: LogTiering
   readonly #onLogStart: (() => Promise<void>) | undefined
+  readonly #onOnceCompacted: (() => void) | undefined
   #logStartSaved: Promise<void> | undefined
   #hasTopicConfig: boolean
 
@@ -145,6 +148,7 @@ export class Log {
     this.storedEpoch = loaded.storedEpoch
     this.hadForeignFiles = loaded.survey.hasForeignFiles
     this.#onLogStart = options.onLogStart
+    this.#onOnceCompacted = options.onOnceCompacted
     this.#hasTopicConfig = options.hasTopicConfig ?? true
     const onFailure = (error: DiskError) => {
       logger.error('a disk error took the log offline', { dir: this.dir, code: error.code, reason: error.message })
@@ -208,7 +212,9 @@ export class Log {
   /** Sets the topic's configuration, which takes effect with the next append, roll or retention check. */
   set config(config: TopicConfig) {
     const wasTiered = this.#state.isTiered
+    const wasCompacted = this.#hasTopicConfig && isCompacted(this.config)
     this.#state.config = config
+    if (wasCompacted && this.logEndOffset > 0) this.noteOnceCompacted()
     this.#hasTopicConfig = true
     this.#state.gaps.setCompacted(isCompacted(config))
     this.#saveGaps()
@@ -292,13 +298,15 @@ export class Log {
   }
 
   /** True if the topic is compacted, or once was. */
-  get wasCompacted(): boolean {
+  get mayHaveGaps(): boolean {
     return isCompacted(this.config) || this.compactedTo !== undefined
   }
 
-  /** Also true for a copy of a log that was once compacted, which nothing tells from a loaded dump with gaps. */
-  get mayHaveGaps(): boolean {
-    return this.wasCompacted || this.#state.gaps.hasFrom(this.segments[0]?.baseOffset ?? 0)
+  /** Remembers that the topic once was compacted. The gaps of a copy cannot show that, since a dump has gaps too. */
+  noteOnceCompacted(): void {
+    if (this.mayHaveGaps || this.isClosed) return
+    this.#state.compactedTo = 0
+    this.#onOnceCompacted?.()
   }
 
   /**

@@ -175,6 +175,8 @@ export interface FetchPartitionResult extends PartitionName {
    */
   records: readonly (Buffer | FileRange)[]
   divergingEpoch?: { epoch: number; endOffset: number }
+  /** Tells another replica that the topic once was compacted, which its config no longer says (ADR 14). */
+  compactedTo?: number
   /** The current leader, which is set if the error is NOT_LEADER_OR_FOLLOWER or FENCED_LEADER_EPOCH. */
   currentLeader?: CurrentLeader
 }

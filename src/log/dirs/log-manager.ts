@@ -265,6 +265,7 @@ export class LogManager {
       onFailure: (log: Log, error: DiskError) => this.failDir(log.dir, error),
       onWrite: (log: Log) => this.#replaced.noteWrite(log),
       onLogStart: () => this.checkpoints.writeIfRoom('logStart'),
+      onOnceCompacted: () => void this.checkpoints.writeIfRoom('compaction'),
       onTruncation: (log: Log) => this.checkpoints.afterTruncation(log),
       lowerCheckpoints: (log: Log) => this.checkpoints.ensureNotAbove(log),
       saveRecoveryPoint: (log: Log) => this.checkpoints.lowerRecoveryPoint(log),

@@ -169,6 +169,7 @@ export class Fetcher {
     for (const each of this.#answersIn(response)) {
       const { state, answer } = each
       this.#schedule.changed(state.partition)
+      if (answer.compactedTo >= 0) state.partition.log.noteOnceCompacted()
       if (answer.errorCode !== ErrorCode.NONE) {
         if (this.#handleError(state, answer.errorCode as ErrorCode) === 'out of range') outOfRange.push(state)
       } else if (isDiverging(answer)) {

@@ -1,10 +1,8 @@
 import { type ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Offsets } from '../../../protocol/offsets.ts'
 import type { TruncationTarget } from '../../log/operations/truncate/truncation.ts'
-import { isCompacted } from '../../log/topic-config.ts'
 import type { Partition } from '../partition.ts'
 import type { PartitionAnswer } from '../ports.ts'
-import type { PeerReader } from '../repair/peer-reader.ts'
 import type { FetchSchedule } from './fetch-schedule.ts'
 import type { Answered, FetchState } from './fetch-state.ts'
 import type { FetcherContext } from './fetcher-context.ts'
@@ -16,7 +14,7 @@ import {
   truncationForDivergence,
   truncationOutOfRange,
 } from './follower.ts'
-import { endFitsLeader, findOtherHistory, isGapOfLeader } from './history-check.ts'
+import { findOtherHistory, isGapOfLeader } from './history-check.ts'
 
 type Cause = 'refetched' | 'compacted' | 'diverged'
 
@@ -50,22 +48,23 @@ export class FollowerTruncator {
    * of those answers are not applied.
    */
   handleDivergences(diverged: readonly Answered[]): void {
-    const { peers } = this.#context
     for (const { state, answer } of diverged) {
       const { log } = state.partition
       const truncation = truncationForDivergence(log, answer.divergingEpoch, state.fetchOffset)
       if (!this.#schedule.isCurrent(state)) continue
-      const isHarmless = truncation.kind === 'cut' && askIfHarmless(state.partition, peers, answer, truncation.to)
-      if (isHarmless) this.#hold(state, this.#cutCommitted(state, truncation.to, isHarmless))
+      if (truncation.kind === 'cut' && mayLackEpoch(state.partition, answer, truncation.to))
+        this.#hold(state, this.#cutCommitted(state, truncation.to))
       else this.#truncate(state, truncation, seemsRefetched(log, answer) ? 'refetched' : undefined)
     }
   }
 
-  async #cutCommitted(state: FetchState, to: number, asking: Promise<boolean | 'later'>): Promise<void> {
-    const isHarmless = await asking
+  /** The records are not lost if compaction has left nothing of them, and thus nothing of their epoch (ADR 14). */
+  async #cutCommitted(state: FetchState, to: number): Promise<void> {
+    const gap = { start: to, end: state.partition.log.highWatermark }
+    const isGap = await isGapOfLeader(state.partition, this.#context.peers, gap)
     if (!this.#schedule.isCurrent(state)) return
-    if (isHarmless === 'later') this.#schedule.retrySoon(state)
-    else await this.#run(state, { kind: 'cut', to }, isHarmless ? 'compacted' : undefined)
+    if (isGap === 'later') this.#schedule.retrySoon(state)
+    else await this.#run(state, { kind: 'cut', to }, isGap ? 'compacted' : undefined)
   }
 
   /** Compares the last batch with the leader's, since the next fetch may put the partition into the ISR. */
@@ -130,7 +129,7 @@ export class FollowerTruncator {
     const { isInSync } = partition
     const mayExceedLeader = partition.mayExceedLeader || cause === 'diverged'
     const keepAs = reasonToKeep(truncation, { highWatermark, isInSync, mayExceedLeader, isRefetched })
-    const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
+    const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && partition.log.mayHaveGaps
     const checking = truncation.kind === 'cut' && partition.log.repair.checkEpochsAt(truncation.to)
     if (checking) {
       await checking
@@ -170,21 +169,6 @@ export class FollowerTruncator {
   }
 }
 
-/** Asks the leader whether its gaps explain a cut of committed records without any loss (ADR 14), if they could. */
-function askIfHarmless(
-  partition: Partition,
-  peers: PeerReader,
-  answer: PartitionAnswer,
-  to: number,
-): Promise<boolean | 'later'> | undefined {
-  const { log, mayExceedLeader } = partition
-  if (mayLackEpoch(partition, answer, to)) return isGapOfLeader(partition, peers, { start: to, end: log.highWatermark })
-  // The leader's copy may be from a time when the topic was compacted, of which this log has no trace.
-  const mayBeDemand = answer.divergingEpoch.endOffset === 0 && answer.highWatermark >= log.logEndOffset
-  if (!mayBeDemand || mayExceedLeader || log.highWatermark === 0 || seemsRefetched(log, answer)) return undefined
-  return endFitsLeader(partition, peers)
-}
-
 /** Returns whether a cut of committed records may only be due to a leader epoch that the leader has never seen. */
 function mayLackEpoch({ log, mayExceedLeader }: Partition, { divergingEpoch }: PartitionAnswer, to: number): boolean {
   const isShared = log.endOffsetForEpoch(divergingEpoch.epoch).epoch === divergingEpoch.epoch
@@ -198,6 +182,6 @@ function mayLackEpoch({ log, mayExceedLeader }: Partition, { divergingEpoch }: P
  * response looks the same as for a diverged log.
  */
 function seemsRefetched(log: Partition['log'], { divergingEpoch, highWatermark }: PartitionAnswer): boolean {
-  const hasCause = log.wasCompacted || log.logStartOffset > 0
+  const hasCause = log.mayHaveGaps || log.logStartOffset > 0
   return divergingEpoch.endOffset === 0 && hasCause && log.highWatermark > 0 && highWatermark > 0
 }

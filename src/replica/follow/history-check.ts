@@ -65,12 +65,6 @@ export async function isGapOfLeader(
   return theirs.end === range.end && theirs.isCompacted && theirs.sum === 0
 }
 
-/** Returns whether the leader has this log's last batch, or may have removed it by compaction. */
-export async function endFitsLeader(partition: Partition, peers: PeerReader): Promise<boolean | 'later'> {
-  const outcome = await compareAt(partition, peers, partition.leader, partition.log.logEndOffset - 1)
-  return outcome === 'later' ? outcome : outcome === 'same' || outcome === 'compacted'
-}
-
 async function compareEnd(
   partition: Partition,
   peers: PeerReader,

@@ -71,7 +71,8 @@ export class PeerReader {
     if (isOutside || answer?.errorCode === ErrorCode.CORRUPT_MESSAGE)
       return { batches: [], resumesAt: answer.logStartOffset, isOutside }
     if (answer?.errorCode !== ErrorCode.NONE) return undefined
-    const { records, highWatermark } = answer
+    const { records, highWatermark, compactedTo } = answer
+    if (compactedTo >= 0) partition.log.noteOnceCompacted()
     return { batches: records ? validPrefix(records, offset) : [], resumesAt: -1, highWatermark }
   }
 

@@ -115,13 +115,13 @@ export class Repairs {
     return this.#options.config['odradek.auto.recover.enable'] ? undefined : lostStartOf(log)
   }
 
-  #acceptGaps({ damage, wasCompacted, dir, repair }: Log, isConfirmed: boolean): void {
+  #acceptGaps({ damage, mayHaveGaps, dir, repair }: Log, isConfirmed: boolean): void {
     const gap = damage.ranges.find(({ mayBeCompacted }) => mayBeCompacted)
     if (gap === undefined || damage.isHalfCopied) return
     const message = isConfirmed
       ? 'no replica has records in the unlisted gaps of a log; they count as the work of compaction'
       : 'no replica can check the unlisted gaps of a log; they count as the work of compaction, and odradek doctor lists them'
-    this.#options.logger[wasCompacted ? 'info' : 'warn'](message, { dir, firstOffset: gap.start })
+    this.#options.logger[mayHaveGaps ? 'info' : 'warn'](message, { dir, firstOffset: gap.start })
     repair.acceptCompactedGaps({ isConfirmed })
   }
 
@@ -237,9 +237,9 @@ export class Repairs {
     const answered = copies?.answered ?? []
     const absent = replicas.length - 1 - answered.length
     // Gaps are usual in a compacted log, which cannot wait for every replica.
-    if (leader !== NO_LEADER && (absent === 0 || (log.wasCompacted && !copies?.silent.size)))
+    if (leader !== NO_LEADER && (absent === 0 || (log.mayHaveGaps && !copies?.silent.size)))
       this.#acceptGaps(log, answered.length > 0)
-    const isAcceptable = ({ mayBeCompacted }: DamagedRange) => mayBeCompacted && (log.wasCompacted || absent === 0)
+    const isAcceptable = ({ mayBeCompacted }: DamagedRange) => mayBeCompacted && (log.mayHaveGaps || absent === 0)
     if (!log.damage.isHalfCopied && log.damage.ranges.every(isAcceptable)) return
     this.#noteUnanswered(partition, answered)
     if (absent > 0) return this.#report(partition, job, `no replica that answers has them; waiting for ${absent} more`)

@@ -8,6 +8,7 @@ import { giveBack } from '../../base/slabs.ts'
 import { takeMark } from '../../log/changes.ts'
 import type { FetchSlice } from '../../log/operations/read/log-read.ts'
 import type { EpochEnd } from '../../log/state/side-files/leader-epochs.ts'
+import { isCompacted } from '../../log/topic-config.ts'
 import { errorCodeOf } from '../error-code.ts'
 import type { Partition, ReadOffsets } from '../partition.ts'
 import type { ReplicaManager } from '../replica-manager.ts'
@@ -306,7 +307,7 @@ class ReadPass {
     if (asked.fetchOffset < logStartOffset) this.#maybeSkipCleared(partition, asked)
     const diverging = checkedDivergence(partition, asked)
     if (typeof diverging === 'number') return this.#refuse(asked, diverging)
-    if (diverging !== undefined) return { ...emptyResult(asked, partition), divergingEpoch: diverging }
+    if (diverging !== undefined) return { ...this.#resultOf(partition, asked), divergingEpoch: diverging }
     if (asked.fetchOffset < logStartOffset || asked.fetchOffset > logEndOffset) {
       return this.#refuse(asked, ErrorCode.OFFSET_OUT_OF_RANGE)
     }
@@ -332,10 +333,18 @@ class ReadPass {
     const upTo = readBound(partition, request)
     const hasBytes = asked.fetchOffset < upTo && !isThrottled(this.#manager, partition, request)
     if (!hasBytes && isKnown(asked, partition)) return undefined
-    const result = emptyResult(asked, partition)
+    const result = this.#resultOf(partition, asked)
     const committed = request.isolationLevel === READ_COMMITTED && !isFollower(request)
     if (committed) result.abortedTransactions = []
     return hasBytes ? this.#readLog(partition, asked, upTo, committed, result) : result
+  }
+
+  #resultOf(partition: Partition, asked: FetchPartition): FetchPartitionResult {
+    const result = emptyResult(asked, partition)
+    const { compactedTo, config } = partition.log
+    const isReplica = isFollower(this.#request) || this.#request.isRepair
+    if (compactedTo !== undefined && isReplica && !isCompacted(config)) result.compactedTo = compactedTo
+    return result
   }
 
   #check(partition: Partition, asked: FetchPartition): ErrorCode {
@@ -513,7 +522,7 @@ class ReadPass {
       return this.#refuse(asked, ErrorCode.NOT_LEADER_OR_FOLLOWER)
     // A restart may have put the high watermark back to 0, which the follower would take for a leader without records.
     const highWatermark = Math.max(partition.highWatermark, committed)
-    return { ...emptyResult(asked, partition), highWatermark, divergingEpoch: divergenceAtStart(asked) }
+    return { ...this.#resultOf(partition, asked), highWatermark, divergingEpoch: divergenceAtStart(asked) }
   }
 
   #room(isRemote: boolean): number {

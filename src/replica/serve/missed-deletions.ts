@@ -31,13 +31,15 @@ export function noteEmptyFollower({ leaderState, log }: Partition, replicaId: nu
  * Returns whether a follower may miss tombstones or transaction markers that compaction removed before the follower
  * could fetch them.
  */
-export function mayMissDeletions(partition: Partition, replicaId: number, { fetchOffset }: FetchPartition): boolean {
-  const { leaderState, log } = partition
+export function mayMissDeletions(
+  { leaderState, log }: Partition,
+  replicaId: number,
+  { fetchOffset }: FetchPartition,
+): boolean {
   if (fetchOffset >= log.purge.to) return false
   // A half-copied log may itself have a value and lack its tombstone (ADR 45).
   if (leaderState?.remote(replicaId)?.copyBeganAt === log.purge && !log.damage.isHalfCopied) return false
-  // The gaps of a dump may be uncommitted, so an in-sync follower can be behind them.
-  return log.wasCompacted || (log.mayHaveGaps && isOutOfSync(partition, replicaId))
+  return log.mayHaveGaps
 }
 
 /**
@@ -59,11 +61,12 @@ export function endsInGap(partition: Partition, replicaId: number, asked: FetchP
   const { log, leaderState } = partition
   const { fetchOffset, lastFetchedEpoch } = asked
   if (fetchOffset >= log.purge.to || fetchOffset <= log.localLogStartOffset || lastFetchedEpoch < 0) return false
+  if (!log.mayHaveGaps) return false
   const remote = leaderState?.remote(replicaId)
   if (remote === undefined || fetchOffset >= remote.checkedEnd || !isOutOfSync(partition, replicaId)) return false
   const damaged = log.damage.at(fetchOffset - 1)
   if (damaged !== undefined) return lastFetchedEpoch < log.epochOf(damaged.end) && log.damage.mayHideEpochGap(damaged)
-  return log.mayHaveGaps && log.epochOf(fetchOffset - 1) !== log.latestEpoch && isGapBefore(log, remote, asked)
+  return log.epochOf(fetchOffset - 1) !== log.latestEpoch && isGapBefore(log, remote, asked)
 }
 
 async function isGapBefore(log: Log, remote: RemoteReplica, asked: FetchPartition): Promise<boolean> {

@@ -16,7 +16,8 @@ interface More {
   knownEpoch?: number
   hasSparseIndex?: boolean
   isThrottled?: boolean
-  policy?: string
+  /** The only broker that has seen compaction switched off. With 0, the topic never was compacted. */
+  switchedAt?: number
   isr?: number[]
   /** A third replica is down. */
   hasAbsent?: boolean
@@ -44,7 +45,7 @@ async function clusterOf(leader: Epochs, follower: Epochs, highWatermark: number
     c.kill(3)
     c.fence(3)
   }
-  c.setConfig(RESOURCE.TOPIC, 't', 'cleanup.policy', more.policy ?? 'compact')
+  if (more.switchedAt === undefined) c.setConfig(RESOURCE.TOPIC, 't', 'cleanup.policy', 'compact')
   if (more.hasSparseIndex) c.setConfig(RESOURCE.TOPIC, 't', 'index.interval.bytes', String(2 ** 20))
   for (const [at, epochs] of [leader, follower].entries()) {
     const partition = c.nodes[at]!.partition()
@@ -59,6 +60,11 @@ async function clusterOf(leader: Epochs, follower: Epochs, highWatermark: number
     }
     c.nodes[at]!.replicas.writer.add(partition)
     await c.time.settle()
+  }
+  if (more.switchedAt) {
+    const { log } = c.node(more.switchedAt).partition()
+    const { config } = log
+    for (const policy of ['compact', 'delete']) log.config = { ...config, 'cleanup.policy': [policy] } as typeof config
   }
   // So it is after a start.
   for (const [at, { length }] of [leader, follower].entries())
@@ -96,18 +102,46 @@ t.test('committed records of an epoch that compaction has removed are not report
 })
 
 t.test('nor are those in a gap of a topic that is no longer compacted', async (t) => {
-  t.same(await follow('0000-22', '00000', 5, { policy: 'delete' }), { isEqual: true, reasons: ['refetched'] })
-  t.same(await follow('2222222', '00000', 5, { policy: 'delete' }), { isEqual: true, reasons: ['diverged'] })
+  t.same(await follow('0000-22', '00000', 5, { switchedAt: 1 }), { isEqual: true, reasons: ['refetched'] })
+  for (const leader of ['2222222', '2222-22'])
+    t.same(
+      await follow(leader, '00000', 5, { switchedAt: 0 }),
+      { isEqual: true, reasons: ['diverged'] },
+      'unlike a dump',
+    )
 })
 
 t.test('a follower behind a gap of such a topic keeps no record whose tombstone may have been there', async (t) => {
   for (const leader of ['0-00-00', '0-0-00', '00--00'])
-    t.same(await follow(leader, '000', 3, { policy: 'delete' }), { isEqual: true, reasons: ['refetched'] }, leader)
+    t.same(await follow(leader, '000', 3, { switchedAt: 1 }), { isEqual: true, reasons: ['refetched'] }, leader)
 })
 
-t.test('an in-sync follower goes on at a gap, which a load may have left in uncommitted records', async (t) => {
-  t.same(await follow('0000-00', '000', 3, { policy: 'delete', isr: [1, 2] }), { isEqual: true, reasons: [] })
+t.test('a follower goes on at the gaps of a dump', async (t) => {
+  t.same(await follow('0-000-00', '0-00', 4, { switchedAt: 0 }), { isEqual: true, reasons: [] })
 })
+
+t.test('replicas of a dump repair each other range by range', async (t) => {
+  const c = await clusterOf('00000-00', '00000-00', 8, { switchedAt: 0, isr: [1, 2] })
+  c.change({ leader: -1 })
+  await Promise.all([damage(c, 1, [1]), damage(c, 2, [3])])
+  c.change({ leader: 1 })
+  await c.run(20_000)
+  t.same([leaderLog(c), c.node(2).partition().log.damage.ranges], ['00000-00', []])
+})
+
+t.test(
+  'each replica remembers after a kill that the topic was compacted, also one that is told by its leader',
+  async (t) => {
+    const c = await clusterOf('00-00', '', 0, { switchedAt: 1 })
+    for (const id of [1, 2]) c.kill(id)
+    c.change({ leader: -1 })
+    for (const id of [1, 2]) await c.start(id)
+    t.same(
+      c.nodes.map((node) => node.partition().log.mayHaveGaps),
+      [true, true],
+    )
+  },
+)
 
 t.test('records are reported as lost if the leader has others in their place, or has no such offsets', async (t) => {
   for (const leader of ['000022', '00-022', '000-22', '00-2'])
@@ -119,7 +153,7 @@ t.test('a follower keeps no uncommitted record in the gap before an epoch', asyn
   t.match(await follow('00-22', '000', 2), { isEqual: true })
   t.match(await follow('00--11', '00000', 2), { isEqual: true }, 'if its log is longer than the gap')
   for (const leader of ['00-22', '00--22'])
-    t.match(await follow(leader, '000', 2, { policy: 'delete' }), { isEqual: true }, 'if compaction is switched off')
+    t.match(await follow(leader, '000', 2, { switchedAt: 1 }), { isEqual: true }, 'if compaction is switched off')
   const long = '0'.repeat(50)
   t.match(
     await follow(`${long}-22`, `${long}0`, 50, { hasSparseIndex: true }),
@@ -137,7 +171,7 @@ t.test('it copies nothing anew if its last record is still there', async (t) => 
 t.test(
   'a follower has the high watermark after it has checked the gaps of a topic that is not compacted',
   async (t) => {
-    const c = await clusterOf('00-22', '00', 2, { policy: 'delete' })
+    const c = await clusterOf('00-22', '00', 2, { switchedAt: 0 })
     t.match(c.node(2).partition().log, { logEndOffset: 5, highWatermark: 5 })
   },
 )
@@ -170,13 +204,17 @@ t.test('a repair takes no uncommitted record from the gap before an epoch', asyn
 
 t.test('nor if the topic is no longer compacted, although it takes committed ones', async (t) => {
   const repaired = async (highWatermark: number) =>
-    leaderLog(await clusterOf('0000-22', '00000', highWatermark, { damagedBatch: 3, policy: 'delete' }))
+    leaderLog(await clusterOf('0000-22', '00000', highWatermark, { damagedBatch: 3, switchedAt: 1 }))
   t.same([await repaired(4), await repaired(5)], ['000xx22', '0000022'])
 })
 
 t.test('nor does it mix such a log with one that was never compacted', async (t) => {
-  const c = await clusterOf('00--0-00', '00000000', 8, { damagedBatch: 1, policy: 'delete', isr: [1, 2] })
-  t.equal(leaderLog(c), '00000000')
+  for (const switchedAt of [1, 2]) {
+    const repaired = async (own: Epochs, other: Epochs) =>
+      leaderLog(await clusterOf(own, other, 8, { damagedBatch: 1, switchedAt, isr: [1, 2] }))
+    t.equal(await repaired('00--0-00', '00000000'), '00000000')
+    t.equal(await repaired('00000000', '--000-00'), '--000000')
+  }
 })
 
 t.test('it takes records there that are committed, or that a newer epoch follows', async (t) => {

@@ -34,7 +34,7 @@ function damaged(held: (BatchView[] | undefined)[], { policy = 'delete', isr = [
     of: () => [...live.keys()],
     read: async (id: number) => live.get(id) && { batches: live.get(id), resumesAt: -1 },
   }
-  return { live, copies: new PeerCopies({ log, isr, replicas: [1, 2, 3] } as never, peers as never) }
+  return { log, live, copies: new PeerCopies({ log, isr, replicas: [1, 2, 3] } as never, peers as never) }
 }
 
 t.test('a repair takes a gap or an accepted loss only if no replica may have records there', async (t) => {
@@ -80,7 +80,8 @@ t.test('a replica that has missed one question of an attempt does not count as h
 
 t.test('a replica that returns during an attempt puts no record into a gap, whatever the policy is now', async (t) => {
   for (const policy of ['compact', 'delete']) {
-    const { live, copies } = damaged([], { policy, isr: [3], own: [storedAt(0), storedAt(3, 2)] })
+    const { log, live, copies } = damaged([], { policy, isr: [3], own: [storedAt(0), storedAt(3, 2)] })
+    log.noteOnceCompacted()
     live.set(1, [storedAt(1)])
     t.ok((await copies.read(1, 3)).isMissing, policy)
   }

@@ -31,7 +31,7 @@ export interface Digest extends Offsets {
 export function fingerprintOf(batch: BatchView, log: Log): Fingerprint {
   const { baseOffset: start, nextOffset: end, crc } = batch
   if (batch.magic !== 2) return { start, end, crc, kind: 'compacted' }
-  if (isFiller(batch) && !log.wasCompacted) return { start, end, crc, kind: 'filler' }
+  if (isFiller(batch) && !log.mayHaveGaps) return { start, end, crc, kind: 'filler' }
   const isWhole = batch.recordCount === end - start && (batch.attributes & Attribute.DELETE_HORIZON) === 0
   return { start, end, crc, kind: isWhole ? 'records' : 'compacted' }
 }
