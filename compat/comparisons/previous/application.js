@@ -15,6 +15,9 @@ export const ON_EACH = 'on-each'
 const USER = 'shop'
 const WITHIN_MS = 60_000
 const IDEMPOTENT = { 'enable.idempotence': true, 'message.timeout.ms': WITHIN_MS, debug: 'eos' }
+/** kcat reads its input in blocks of 1 KiB, so a smaller record would wait for the next. */
+const STEADY_BYTES = 1024
+const STEADY_MS = 10
 const DEBUG_LINE = '%7|'
 /** A crowded machine needs longer for hundreds of topics than one request may take. */
 const TOPICS_AT_ONCE = 50
@@ -114,7 +117,8 @@ export class Application {
   async #run(command, input = []) {
     const program = new Program({ command })
     this.#ends.push(() => program.kill())
-    Readable.from(input).pipe(program.child.stdin)
+    // The exit code tells why a program has stopped reading.
+    Readable.from(input).pipe(program.child.stdin.on('error', () => {}))
     const { code, signal } = await program.exited
     const lines = program.stderr.trim().split('\n')
     this.implicitAcks.push(...lines.filter((line) => line.includes('|IMPLICITACK|')))
@@ -279,6 +283,29 @@ export class Application {
       await this.#kcat(['-P', '-K:', '-t', topic], { ...IDEMPOTENT, ...settings }, lines)
       for (const key of keys) this.expect(topic, `${key} ${bytes}`, 1)
     })
+  }
+
+  /** Keeps one idempotent producer writing until `task` has ended. `task` gets a function that waits for a new record. */
+  async writeDuring(topic, settings, task) {
+    const keys = []
+    const ended = new AbortController()
+    const { newKeys } = this
+    async function* lines() {
+      for (; !ended.signal.aborted; await pass(STEADY_MS)) {
+        keys.push(...newKeys(1))
+        yield `${keys.at(-1)}:${'x'.repeat(STEADY_BYTES)}\n`
+      }
+    }
+    const written = this.attempt(`steady writes to ${topic}`, async () => {
+      await this.#kcat(['-P', '-K:', '-t', topic], { ...IDEMPOTENT, ...settings }, lines())
+      for (const key of keys) this.expect(topic, `${key} ${STEADY_BYTES}`, 1)
+    })
+    try {
+      await task(() => Promise.race([written, this.#kcat(['-C', '-c1', '-o', 'end', '-t', topic], settings)]))
+    } finally {
+      ended.abort()
+      await written
+    }
   }
 
   /** Reads a topic to its end: from its start, or from the commits of a group. */

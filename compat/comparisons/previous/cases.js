@@ -31,6 +31,9 @@ export const KNOWN = [
   'erased records, three processes, no limit, plain, direct, one start, kill -9 during writes',
   'a compacted topic, three processes, no limit, plain, direct, one start, a bit flips',
   'a compacted topic, three processes, no limit, plain, direct, one start, a stale leader returns',
+  'a compacted topic, three processes, no limit, plain, direct, one start, a stale leader returns after compaction is switched off',
+  'many producers, three processes, no limit, TLS with SCRAM and ACLs, direct, one start, a leader is paused',
+  'many producers, three processes, no limit, plain, direct, one start, a follower is paused',
 ]
 
 /** A row's `needs` names rows of other tables, without which it makes no sense. One with `isOnlyKnown` is never drawn. */

@@ -14,6 +14,9 @@ const MAX_CONNECTIONS = 100
 /** Long enough for several retries of the impatient producers. */
 const FULL_MS = 7000
 const IMPATIENT = { 'enable.idempotence': false, 'socket.timeout.ms': 2000 }
+/** Such a producer moves to the successor during a pause, and asks the former leader for metadata after it. */
+const WATCHFUL = { 'socket.timeout.ms': 2000, 'topic.metadata.refresh.interval.ms': 100, 'linger.ms': 0 }
+const SHORT_SESSIONS = { 'broker.session.timeout.ms': 3000, 'broker.heartbeat.interval.ms': 500 }
 
 /**
  * Where other processes can take over, the broker stays down until they have. If it is the controller, broker 2 gets
@@ -45,6 +48,73 @@ function emptySegment({ cluster }) {
   }
   return cluster.restart({ meanwhile })
 }
+
+/** Pauses a replica of `ON_FIRST` until the others have taken over, beside a producer that outlasts the pause. */
+const pauseDuringWrites = (at) => ({
+  needs: 'three processes',
+  isOnlyKnown: true,
+  // The session ends between two of the ticker's timeouts, so that the time without service varies little.
+  config: { ...SHORT_SESSIONS, 'broker.session.timeout.ms': 4500 },
+  async around(application, work) {
+    const program = application.cluster.programs[at]
+    const ticker = new Ticker(application)
+    const pause = async (nextRecord) => {
+      await Promise.all([ticker.served(), nextRecord()])
+      const working = work()
+      program.signal('SIGSTOP')
+      await ticker.served()
+      await nextRecord()
+      program.signal('SIGCONT')
+      await Promise.all([working, application.allInSync()])
+      await nextRecord()
+    }
+    await application.writeDuring(ON_FIRST, WATCHFUL, pause).finally(() => ticker.stop())
+  },
+})
+
+/**
+ * Its uncommitted record lies in the gap before an epoch, whose start the next leader's copy cannot tell (ADR 14).
+ * The topic gets `policy`, if there is one, before the return.
+ */
+const staleLeaderReturns = (policy) => ({
+  needs: ['three processes', 'a compacted topic'],
+  isOnlyKnown: true,
+  config: SHORT_SESSIONS,
+  async around(application, work) {
+    const { cluster } = application
+    const followers = cluster.programs.slice(1)
+    const [replaced, uncommitted] = application.newKeys(2)
+    const producer = await application.connect((kafka) => kafka.producer(), { brokers: [cluster.addresses[0]] })
+    const send = (key, acks) => producer.send({ topic: 'prices', acks, messages: [{ key, value: 'x' }] })
+    await send(replaced, -1)
+    for (const follower of followers) follower.signal('SIGSTOP')
+    // The first record answers the fetches that are still waiting.
+    for (const key of [replaced, uncommitted]) await send(key, 1)
+    application.expect('prices', `${uncommitted} 1`, 0)
+    const meanwhile = async () => {
+      for (const follower of followers) follower.signal('SIGCONT')
+      await application.ledBy('prices', 2)
+      // An idempotent producer would leave an empty batch, and so no gap.
+      await application.writeKeys('prices', [replaced], 2, { 'enable.idempotence': false })
+      await application.overwrite('prices', [replaced], 2, 3)
+      // These close the segment.
+      await application.write('prices', 1500, 900)
+      await eventually('the gap is there', async () => !(await application.hasValueOf('prices', 2)), 60_000)
+      const wipe = () => rmSync(join(cluster.dir, 'data-2', 'prices-0'), { recursive: true })
+      await cluster.restart({ at: 2, meanwhile: wipe })
+      await application.ledBy('prices', 2, 2)
+      await cluster.restart({ at: 1 })
+      await application.ledBy('prices', 3)
+      if (policy)
+        await application.odradek('configs', 'alter', 'topic', 'prices', '--add-config', `cleanup.policy=${policy}`)
+    }
+    await cluster.restart({ by: 'SIGKILL', meanwhile })
+    await application.allInSync()
+    await application.odradek('elect', '--preferred', '--topic', 'prices')
+    await application.ledBy('prices', 1)
+    await work()
+  },
+})
 
 export const EVENTS = {
   /** The first half of each case has no event either. */
@@ -132,44 +202,15 @@ export const EVENTS = {
     },
   },
 
-  /** Its uncommitted record lies in the gap before an epoch, whose start the next leader's copy cannot tell (ADR 14). */
-  'a stale leader returns': {
-    needs: ['three processes', 'a compacted topic'],
-    isOnlyKnown: true,
-    config: { 'broker.session.timeout.ms': 3000, 'broker.heartbeat.interval.ms': 500 },
-    async around(application, work) {
-      const { cluster } = application
-      const followers = cluster.programs.slice(1)
-      const [replaced, uncommitted] = application.newKeys(2)
-      const producer = await application.connect((kafka) => kafka.producer(), { brokers: [cluster.addresses[0]] })
-      const send = (key, acks) => producer.send({ topic: 'prices', acks, messages: [{ key, value: 'x' }] })
-      await send(replaced, -1)
-      for (const follower of followers) follower.signal('SIGSTOP')
-      // The first record answers the fetches that are still waiting.
-      for (const key of [replaced, uncommitted]) await send(key, 1)
-      application.expect('prices', `${uncommitted} 1`, 0)
-      const meanwhile = async () => {
-        for (const follower of followers) follower.signal('SIGCONT')
-        await application.ledBy('prices', 2)
-        // An idempotent producer would leave an empty batch, and so no gap.
-        await application.writeKeys('prices', [replaced], 2, { 'enable.idempotence': false })
-        await application.overwrite('prices', [replaced], 2, 3)
-        // These close the segment.
-        await application.write('prices', 1500, 900)
-        await eventually('the gap is there', async () => !(await application.hasValueOf('prices', 2)), 60_000)
-        const wipe = () => rmSync(join(cluster.dir, 'data-2', 'prices-0'), { recursive: true })
-        await cluster.restart({ at: 2, meanwhile: wipe })
-        await application.ledBy('prices', 2, 2)
-        await cluster.restart({ at: 1 })
-        await application.ledBy('prices', 3)
-      }
-      await cluster.restart({ by: 'SIGKILL', meanwhile })
-      await application.allInSync()
-      await application.odradek('elect', '--preferred', '--topic', 'prices')
-      await application.ledBy('prices', 1)
-      await work()
-    },
-  },
+  'a stale leader returns': staleLeaderReturns(),
+
+  'a stale leader returns after compaction is switched off': staleLeaderReturns('delete'),
+
+  /** On waking it still calls itself the leader, and lacks what its successor has acknowledged (ADR 42). */
+  'a leader is paused': pauseDuringWrites(0),
+
+  /** Writes wait for it until it leaves the ISR. */
+  'a follower is paused': pauseDuringWrites(1),
 
   /** It loses the controllers. Clients and the other brokers still reach it. */
   'a broker is cut off': {
