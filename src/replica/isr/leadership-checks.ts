@@ -23,7 +23,8 @@ interface Round {
 export class LeadershipChecks {
   readonly #peers: PeerReader
   readonly #timers: Timers
-  readonly #running = new Map<Partition, Round>()
+  /** By partition and replica, so that a silent replica delays nothing once it has left the ISR. */
+  readonly #running = new Map<string, Round>()
 
   constructor(peers: PeerReader, timers: Timers) {
     this.#peers = peers
@@ -32,31 +33,33 @@ export class LeadershipChecks {
 
   /** Resolves with false also if a replica does not answer in time. Returns undefined if there is none to ask. */
   confirm(partition: Partition): Promise<boolean> | undefined {
-    if (partition.isr.length < 2) return undefined
-    // The answers of a running round may be from before the successor's first write.
-    const round = this.#running.get(partition)
-    if (round) round.next ??= round.result.then(() => this.#begin(partition))
-    const result = round?.next ?? this.#begin(partition)
+    const { isr, leader, leaderEpoch } = partition
+    if (isr.length < 2) return undefined
+    const answers = Promise.all(isr.filter((id) => id !== leader).map((id) => this.#ask(partition, id)))
+    const result = answers.then((all) => !all.includes(false) && partition.leaderEpoch === leaderEpoch)
     return new Promise<boolean>((resolve, reject) => {
       const timer = this.#timers.after(MAX_WAIT_MS, () => resolve(false))
       result.then(resolve, reject).finally(() => timer.cancel())
     })
   }
 
-  #begin(partition: Partition): Promise<boolean> {
-    const end = (): void => {
-      if (round.next === undefined) this.#running.delete(partition)
+  #ask(partition: Partition, brokerId: number): Promise<boolean> {
+    const key = `${partition.key} ${brokerId}`
+    const begin = (): Promise<boolean> => {
+      const end = (): void => {
+        if (round.next === undefined) this.#running.delete(key)
+      }
+      const round: Round = { result: this.#agrees(partition, brokerId).finally(end) }
+      this.#running.set(key, round)
+      return round.result
     }
-    const round: Round = { result: this.#ask(partition).finally(end) }
-    this.#running.set(partition, round)
-    return round.result
+    // The answer of a running round may be from before the successor's first write.
+    const running = this.#running.get(key)
+    if (running) running.next ??= running.result.then(begin)
+    return running?.next ?? begin()
   }
 
-  async #ask(partition: Partition): Promise<boolean> {
-    const { isr, leader, leaderEpoch, isLeader } = partition
-    if (!isLeader) return false
-    const others = isr.filter((id) => id !== leader)
-    const answers = await Promise.all(others.map((id) => this.#peers.probe(id, partition, -1)))
-    return partition.leaderEpoch === leaderEpoch && answers.every((answer) => WITHOUT_OBJECTION.has(answer?.errorCode))
+  async #agrees(partition: Partition, brokerId: number): Promise<boolean> {
+    return partition.isLeader && WITHOUT_OBJECTION.has((await this.#peers.probe(brokerId, partition, -1))?.errorCode)
   }
 }

@@ -51,3 +51,13 @@ t.test('a silent replica delays the answers by a second, and their questions do 
   await c.run(1000)
   t.equal(probes().length, 4, 'two rounds for each of two replicas')
 })
+
+t.test('a silent replica delays nothing once it has left the ISR', async (t) => {
+  const c = await clusterWithTopic()
+  await send(c, 1, 0)
+  t.capture(c.node(3), 'serve', () => new Promise(() => {}))
+  t.equal(await send(c, 1, 2), ErrorCode.NOT_LEADER_OR_FOLLOWER)
+  c.pause(3)
+  c.change({ isr: [1, 2] })
+  t.equal(await send(c, 1, 2), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
+})
