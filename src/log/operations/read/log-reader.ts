@@ -329,9 +329,20 @@ export class LogReader {
       const found = await this.#search(segment, (isAlone) =>
         findByTimestamp(this.#log, segment, timestamp, from, isAlone),
       )
+      if (this.#log.damage.ranges.length > 0) this.#ensureNoneMissed(segment, Number(timestamp), found)
       if (found !== undefined) return found
     }
     return undefined
+  }
+
+  /** Timestamps need not ascend, so any damage after the last earlier entry of the time index may hold a match. */
+  #ensureNoneMissed(segment: Segment, timestamp: number, found: FoundRecord | undefined): void {
+    const log = this.#log
+    log.ensureOnline()
+    if (segment.isRemoved) return
+    const entry = log.guard(() => segment.timeIndex.lookup(timestamp - 1))
+    const from = entry.timestamp < 0 ? segment.baseOffset : entry.offset + 1
+    this.#ensureIntact(from, found?.offset ?? log.segments.next(segment)?.baseOffset ?? log.logEndOffset)
   }
 
   readAge(segment: Segment): Promise<void> {

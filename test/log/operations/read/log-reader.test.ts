@@ -80,6 +80,24 @@ t.test('a search by time does not pass over a damaged batch that may match', asy
   await t.rejects(log.offsetForTimestamp(NOW_MS + 4), CORRUPT)
 })
 
+t.test('nor if older records follow the damage, unless the time index shows that it has no match', async (t) => {
+  const search = async (segments: number[][], time: number) => {
+    const w = new LogWorld({ 'index.interval.bytes': 0 })
+    for (const times of segments) {
+      for (const timestamp of times) w.append(batchOf(200, { timestamp }))
+      w.log.roll()
+    }
+    w.forgetTail()
+    flipBit(w.disk, w.log.segments[0]!.path, 300)
+    await w.log.repair.examine(w.log.segments[0]!)
+    return (await w.log.offsetForTimestamp(time))?.offset
+  }
+  await t.rejects(search([[1, 5, 2, 7]], 5), CORRUPT)
+  await t.rejects(search([[1, 5, 2], [7]], 5), CORRUPT)
+  await t.rejects(search([[1, 5, 2]], 5), CORRUPT)
+  t.same([await search([[1, 5, 2, 7]], 6), await search([[1, 5, 2], [7]], 6), await search([[1, 5, 2]], 1)], [3, 3, 0])
+})
+
 t.test('a read that ends with a batch after a gap checks its offset against the next batch', async (t) => {
   const w = await threeSegments()
   flipBit(w.disk, w.log.segments[1]!.path, 207)
