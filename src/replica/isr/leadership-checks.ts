@@ -33,7 +33,8 @@ export class LeadershipChecks {
 
   /** Resolves with false also if a replica does not answer in time. Returns undefined if there is none to ask. */
   confirm(partition: Partition): Promise<boolean> | undefined {
-    const { isr, leader, leaderEpoch } = partition
+    const { leaderState, leader, leaderEpoch } = partition
+    const isr = leaderState?.maximalIsr ?? partition.isr
     if (isr.length < 2) return undefined
     const answers = Promise.all(isr.filter((id) => id !== leader).map((id) => this.#ask(partition, id)))
     const result = answers.then((all) => !all.includes(false) && partition.leaderEpoch === leaderEpoch)

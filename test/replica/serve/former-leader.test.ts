@@ -61,3 +61,16 @@ t.test('a silent replica delays nothing once it has left the ISR', async (t) => 
   c.change({ isr: [1, 2] })
   t.equal(await send(c, 1, 2), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
 })
+
+t.test('a former leader also asks a replica that it has proposed for the ISR', async (t) => {
+  const topic = { replicas: [1, 2], isr: [1], leader: -1, config: { 'min.insync.replicas': '1' } }
+  const c = await clusterWithTopic({ brokers: 2, topic })
+  c.controllerResponds = false
+  c.change({ leader: 1 })
+  await c.run(3000)
+  await send(c, 1, 0)
+  c.node(1).receivesMetadata = false
+  c.change({ isr: [1, 2] })
+  c.change({ leader: 2, isr: [2] })
+  t.equal(await send(c, 1, 2), ErrorCode.NOT_LEADER_OR_FOLLOWER)
+})
