@@ -212,9 +212,7 @@ export class Log {
   /** Sets the topic's configuration, which takes effect with the next append, roll or retention check. */
   set config(config: TopicConfig) {
     const wasTiered = this.#state.isTiered
-    const wasCompacted = this.#hasTopicConfig && isCompacted(this.config)
     this.#state.config = config
-    if (wasCompacted && this.logEndOffset > 0) this.noteOnceCompacted()
     this.#hasTopicConfig = true
     this.#state.gaps.setCompacted(isCompacted(config))
     this.#saveGaps()
@@ -292,7 +290,7 @@ export class Log {
     return this.#state.lastStableOffset(highWatermark)
   }
 
-  /** The offset below which the log is compacted, or undefined before the first compaction. */
+  /** The offset below which the log is compacted, or undefined if no compaction has touched its records. */
   get compactedTo(): number | undefined {
     return this.#state.compactedTo
   }
@@ -302,9 +300,9 @@ export class Log {
     return isCompacted(this.config) || this.compactedTo !== undefined
   }
 
-  /** Remembers that the topic once was compacted. The gaps of a copy cannot show that, since a dump has gaps too. */
+  /** Remembers that some replica has compacted this log. The gaps of a copy cannot show that, since a dump has gaps too. */
   noteOnceCompacted(): void {
-    if (this.mayHaveGaps || this.isClosed) return
+    if (this.compactedTo !== undefined || this.isClosed) return
     this.#state.compactedTo = 0
     this.#onOnceCompacted?.()
   }
@@ -409,7 +407,10 @@ export class Log {
    * @throws ProtocolError if a batch is invalid, for example CORRUPT_MESSAGE if its checksum is wrong
    */
   appendAsFollower(records: Buffer, options: FollowerAppend): AppendInfo {
-    return this.#appender.asFollower(records, options)
+    const { purge } = this
+    const info = this.#appender.asFollower(records, options)
+    if (this.purge !== purge && isCompacted(this.config)) this.noteOnceCompacted()
+    return info
   }
 
   /**

@@ -108,7 +108,8 @@ export class Checkpoints {
    * @throws DiskError if a write fails
    */
   ensureNotListed(log: LogPlace): void {
-    for (const checkpoint of OFFSET_CHECKPOINTS) this.#lower(checkpoint, log, 0)
+    // Even the offset 0 says that a log was compacted.
+    for (const checkpoint of OFFSET_CHECKPOINTS) this.#lower(checkpoint, log, checkpoint === 'compaction' ? -1 : 0)
   }
 
   #dirOf(log: LogPlace): LogDir | undefined {

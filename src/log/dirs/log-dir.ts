@@ -199,12 +199,12 @@ export class LogDir extends StoredDir {
 
   /**
    * Returns the partition's offset in the checkpoint file on disk. While the file is being replaced, a crash could
-   * leave either the old or the new file, so this returns the higher of their two offsets.
+   * leave either the old or the new file, so this returns the higher of their two offsets, or -1 without an entry.
    */
   highestStored(checkpoint: Checkpoint, partition: TopicPartition): number {
     const name = partitionDirName(partition)
     const inFlight = this.#inFlight?.checkpoint === checkpoint ? this.#inFlight.offsets.get(name) : undefined
-    return Math.max(this.stored.get(checkpoint)?.get(name) ?? 0, inFlight ?? 0)
+    return Math.max(this.stored.get(checkpoint)?.get(name) ?? -1, inFlight ?? -1)
   }
 
   /** Writes the clean shutdown marker. Nothing may be written in the directory afterwards. */

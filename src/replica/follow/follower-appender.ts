@@ -2,7 +2,6 @@ import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { validateForFollower } from '../../log/operations/append/validator.ts'
 import { writerOf } from '../../log/shared/space/volume.ts'
-import { isCompacted } from '../../log/topic-config.ts'
 import type { FetchSchedule } from './fetch-schedule.ts'
 import type { Answered, FetchState } from './fetch-state.ts'
 import type { FetcherContext } from './fetcher-context.ts'
@@ -47,8 +46,7 @@ export class FollowerAppender {
         this.#schedule.hold(state, this.#appendLater({ state, answer }, Buffer.from(records)))
         return false
       }
-      const listing =
-        isCompacted(partition.log.config) && partition.log.fetchedGaps.listAhead(records, state.leaderEpoch)
+      const listing = partition.log.mayHaveGaps && partition.log.fetchedGaps.listAhead(records, state.leaderEpoch)
       if (listing) {
         // This happens about once for each segment, so the records are fetched again instead of kept.
         this.#schedule.hold(state, listing)

@@ -1,18 +1,17 @@
 // A leader that skips its own damage, as Apache Kafka and earlier releases may, sends a gap. So does the leader of a
-// topic that was once compacted, or loaded from a dump. The other replicas show the difference (ADR 23).
+// topic that was loaded from a dump. The other replicas show the difference (ADR 23).
 
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
 import { hasGaps } from '../../log/state/purge.ts'
-import { isCompacted } from '../../log/topic-config.ts'
 import type { Partition } from '../partition.ts'
 import type { PeerReader } from '../repair/peer-reader.ts'
 import { batchesBelow, firstSkipped } from '../repair/shared-gaps.ts'
 import type { FetchState } from './fetch-state.ts'
 
-/** Returns whether fetched records skip committed offsets of a topic that is not compacted. */
+/** Returns whether fetched records skip committed offsets of a log that is not known to have been compacted. */
 export function hasUnexplainedGap({ log }: Partition, records: Buffer, highWatermark: number): boolean {
   let next = log.logEndOffset
-  if (next >= highWatermark || isCompacted(log.config)) return false
+  if (next >= highWatermark || log.mayHaveGaps) return false
   for (const batch of batches(records)) {
     if (batch.baseOffset > next) return next < highWatermark
     next = batch.nextOffset

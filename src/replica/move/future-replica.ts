@@ -5,7 +5,7 @@ import { takeMark } from '../../log/changes.ts'
 import type { Log } from '../../log/log.ts'
 import type { FetchSlice } from '../../log/operations/read/log-read.ts'
 import type { TruncationOptions, TruncationTarget } from '../../log/operations/truncate/truncation.ts'
-import { isCompacted, segmentBytes } from '../../log/topic-config.ts'
+import { segmentBytes } from '../../log/topic-config.ts'
 import { FetchState, type FetchTarget } from '../follow/fetch-state.ts'
 import {
   type Truncation,
@@ -59,7 +59,7 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     // A compacted log is always copied from the beginning, even if an interrupted move has left a partial copy. In the
     // meantime, compaction may have removed tombstones and transaction markers from the source log. The partial copy
     // would never receive those tombstones and markers, and so would keep deleted or aborted records forever.
-    if (isCompacted(log.config)) this.#truncatedTo = 0
+    if (log.mayHaveGaps || partition.log.mayHaveGaps) this.#truncatedTo = 0
   }
 
   get topic(): string {

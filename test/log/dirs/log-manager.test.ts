@@ -557,6 +557,18 @@ t.test('after a crash, a recreated topic does not inherit the checkpointed offse
   t.match((await w.open()).get('t', 0), { logStartOffset: 0, compactedTo: undefined, logEndOffset: 30 })
 })
 
+t.test('nor does it inherit that the deleted topic once was compacted', async (t) => {
+  const w = new World()
+  const manager = await w.open()
+  create(manager, 't').noteOnceCompacted()
+  await w.time.run(100)
+  manager.delete('t', 0)
+  append(create(manager, 't'), 30)
+  manager.abandon()
+  w.disk.crash('written')
+  t.equal((await w.open()).get('t', 0)?.mayHaveGaps, false)
+})
+
 for (const how of ['its topic is created again', 'it is cut below its high watermark'])
   t.test(`a crash does not make a log's new records count as committed after ${how}`, async (t) => {
     const w = new World()

@@ -16,7 +16,9 @@ interface More {
   knownEpoch?: number
   hasSparseIndex?: boolean
   isThrottled?: boolean
-  /** The only broker that has seen compaction switched off. With 0, the topic never was compacted. */
+  /** Broker 2 answers the others, and fetches nothing. */
+  isStalePaused?: boolean
+  /** The only broker that has got its log before compaction was switched off. With 0, the topic never was compacted. */
   switchedAt?: number
   isr?: number[]
   /** A third replica is down. */
@@ -49,6 +51,8 @@ async function clusterOf(leader: Epochs, follower: Epochs, highWatermark: number
   if (more.hasSparseIndex) c.setConfig(RESOURCE.TOPIC, 't', 'index.interval.bytes', String(2 ** 20))
   for (const [at, epochs] of [leader, follower].entries()) {
     const partition = c.nodes[at]!.partition()
+    const { config } = partition.log
+    if (more.switchedAt === at + 1) partition.log.config = { ...config, 'cleanup.policy': ['compact'] }
     for (const [baseOffset, epoch] of [...epochs].entries()) {
       if (at === 0 && baseOffset === 2 && more.knownEpoch) partition.log.assignEpoch(more.knownEpoch, baseOffset)
       if (epoch === '-') continue
@@ -58,13 +62,9 @@ async function clusterOf(leader: Epochs, follower: Epochs, highWatermark: number
       const bytes = buildBatch({ baseOffset, leaderEpoch: Number(epoch), records })
       partition.log.appendAsFollower(bytes, { leaderEpoch: 9 })
     }
+    partition.log.config = config
     c.nodes[at]!.replicas.writer.add(partition)
     await c.time.settle()
-  }
-  if (more.switchedAt) {
-    const { log } = c.node(more.switchedAt).partition()
-    const { config } = log
-    for (const policy of ['compact', 'delete']) log.config = { ...config, 'cleanup.policy': [policy] } as typeof config
   }
   // So it is after a start.
   for (const [at, { length }] of [leader, follower].entries())
@@ -75,6 +75,7 @@ async function clusterOf(leader: Epochs, follower: Epochs, highWatermark: number
     isCutOff = false
     return { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }
   }
+  if (more.isStalePaused) c.pause(2)
   if (more.isThrottled) c.node(1).replicas.traffic.leaderQuota.throttles = () => true
   const { log } = c.node(1).partition()
   log.highWatermark = leader.length
@@ -114,6 +115,28 @@ t.test('nor are those in a gap of a topic that is no longer compacted', async (t
 t.test('a follower behind a gap of such a topic keeps no record whose tombstone may have been there', async (t) => {
   for (const leader of ['0-00-00', '0-0-00', '00--00'])
     t.same(await follow(leader, '000', 3, { switchedAt: 1 }), { isEqual: true, reasons: ['refetched'] }, leader)
+})
+
+t.test('a new replica of such a topic does not fill its gaps from a stale one', async (t) => {
+  const c = await clusterOf('-0-00', '00', 2, { switchedAt: 1, hasAbsent: true, isStalePaused: true })
+  await c.start(3)
+  await c.run(20_000)
+  t.same(
+    [...batches(c.bytes(3))].map(({ baseOffset }) => baseOffset),
+    [1, 3, 4],
+  )
+})
+
+t.test('a topic that was compact for a moment, and has no gap from that time, counts as never compacted', async (t) => {
+  const c = await clusterOf('0-000', '0-000', 5, { switchedAt: 0 })
+  for (const policy of ['compact', 'delete']) {
+    c.setConfig(RESOURCE.TOPIC, 't', 'cleanup.policy', policy)
+    await c.run(100)
+  }
+  t.same(
+    c.nodes.map((node) => node.partition().log.mayHaveGaps),
+    [false, false],
+  )
 })
 
 t.test('a follower goes on at the gaps of a dump', async (t) => {
@@ -209,12 +232,11 @@ t.test('nor if the topic is no longer compacted, although it takes committed one
 })
 
 t.test('nor does it mix such a log with one that was never compacted', async (t) => {
-  for (const switchedAt of [1, 2]) {
-    const repaired = async (own: Epochs, other: Epochs) =>
-      leaderLog(await clusterOf(own, other, 8, { damagedBatch: 1, switchedAt, isr: [1, 2] }))
-    t.equal(await repaired('00--0-00', '00000000'), '00000000')
-    t.equal(await repaired('00000000', '--000-00'), '--000000')
-  }
+  const repaired = async (own: Epochs, other: Epochs, switchedAt: number) =>
+    leaderLog(await clusterOf(own, other, 8, { damagedBatch: 1, switchedAt, isr: [1, 2] }))
+  t.equal(await repaired('00--0-00', '00000000', 1), '00000000')
+  const c = await clusterOf('00000000', '--000-00', 8, { damagedBatch: 1, switchedAt: 2, isr: [1, 2] })
+  t.match([leaderLog(c), c.node(1).partition().log.compactedTo], ['--000000', 0])
 })
 
 t.test('it takes records there that are committed, or that a newer epoch follows', async (t) => {

@@ -8,7 +8,7 @@ const inEpoch = (epoch: number, ...bases: number[]) => bases.map((offset) => sto
 
 t.test('only a gap below the high watermark of a topic that is not compacted needs an explanation', async (t) => {
   const hasGap = (bases: number[], highWatermark: number, policy = 'delete') => {
-    const log = { logEndOffset: 1, config: { 'cleanup.policy': [policy] } }
+    const log = { logEndOffset: 1, mayHaveGaps: policy === 'compact' }
     return hasUnexplainedGap(
       { log } as never,
       Buffer.concat(inEpoch(0, ...bases).map(({ bytes }) => bytes)),

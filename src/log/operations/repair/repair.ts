@@ -217,6 +217,7 @@ export class Repair {
     if (mustClose && active.sizeBytes > 0) log.guard(() => roller.roll(log.logEndOffset))
     // A copy may be less compacted. Its keys must be collected again, or a tombstone would go and leave its value.
     log.compactedTo &&= log.logStartOffset
+    if (reference) log.compactedTo ??= 0
     this.#parts.onUncompacted()
     const end = log.segments.active.baseOffset
     await flusher.flush(end)
