@@ -26,7 +26,7 @@ export class FollowerAppender {
 
   /** Appends the fetched records of a partition. Returns false if they could not be appended. */
   append({ state, answer }: Answered, barrier: WriteBarrier): boolean {
-    const { records, highWatermark } = answer
+    const { records } = answer
     if (records === null || records.length === 0) return true
     const { partition } = state
     state.leaderStart = answer.logStartOffset
@@ -36,7 +36,7 @@ export class FollowerAppender {
       return true
     }
     try {
-      if (hasUnexplainedGap(partition, records, highWatermark)) {
+      if (hasUnexplainedGap(partition, records, answer)) {
         // The buffer of the response is reused while the other replicas are asked.
         const fetched = validateForFollower(Buffer.from(records), 0, state.leaderEpoch)
         this.#schedule.hold(state, this.#appendWithGaps({ state, answer }, fetched))

@@ -3,15 +3,18 @@
 
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
 import { hasGaps } from '../../log/state/purge.ts'
+import { isCompacted } from '../../log/topic-config.ts'
 import type { Partition } from '../partition.ts'
+import type { PartitionAnswer } from '../ports.ts'
 import type { PeerReader } from '../repair/peer-reader.ts'
 import { batchesBelow, firstSkipped } from '../repair/shared-gaps.ts'
 import type { FetchState } from './fetch-state.ts'
 
-/** Returns whether fetched records skip committed offsets of a log that is not known to have been compacted. */
-export function hasUnexplainedGap({ log }: Partition, records: Buffer, highWatermark: number): boolean {
+/** Returns whether fetched records skip committed offsets, and neither the policy nor the leader names compaction. */
+export function hasUnexplainedGap({ log }: Partition, records: Buffer, answer: PartitionAnswer): boolean {
+  const { highWatermark, compactedTo } = answer
   let next = log.logEndOffset
-  if (next >= highWatermark || log.mayHaveGaps) return false
+  if (next >= highWatermark || compactedTo >= 0 || isCompacted(log.config)) return false
   for (const batch of batches(records)) {
     if (batch.baseOffset > next) return next < highWatermark
     next = batch.nextOffset

@@ -7,14 +7,12 @@ import { offsets, storedAt } from '../world.ts'
 const inEpoch = (epoch: number, ...bases: number[]) => bases.map((offset) => storedAt(offset, epoch))
 
 t.test('only a gap below the high watermark of a topic that is not compacted needs an explanation', async (t) => {
-  const hasGap = (bases: number[], highWatermark: number, policy = 'delete') => {
-    const log = { logEndOffset: 1, mayHaveGaps: policy === 'compact' }
-    return hasUnexplainedGap(
-      { log } as never,
-      Buffer.concat(inEpoch(0, ...bases).map(({ bytes }) => bytes)),
-      highWatermark,
-    )
+  const hasGap = (bases: number[], highWatermark: number, policy = 'delete', compactedTo = -1) => {
+    const log = { logEndOffset: 1, config: { 'cleanup.policy': [policy] }, mayHaveGaps: true }
+    const records = Buffer.concat(inEpoch(0, ...bases).map(({ bytes }) => bytes))
+    return hasUnexplainedGap({ log } as never, records, { highWatermark, compactedTo } as never)
   }
+  t.notOk(hasGap([2], 9, 'delete', 0), 'nor one of a leader that says that its log was compacted')
   t.strictSame([hasGap([2], 2), hasGap([1, 3], 3)], [true, true])
   t.strictSame(
     [hasGap([2], 1), hasGap([1, 3], 2), hasGap([1, 2], 9), hasGap([2], 9, 'compact')],
