@@ -21,8 +21,8 @@ export const UNDONE_FIXES: readonly KnownBug[] = [
     patches: [
       {
         file: 'src/log/operations/read/log-reader.ts',
-        find: 'from, isAlone),\n      )\n      if (found !== undefined',
-        replace: 'from, isAlone),\n      )\n      if (found !== undefined || segment.baseOffset < from',
+        find: 'found)\n      if (found !== undefined',
+        replace: 'found)\n      if (found !== undefined || segment.baseOffset < from',
       },
       {
         file: 'src/log/operations/read/log-reader.ts',
